@@ -8,7 +8,7 @@ Panels always show the state as text or in a legend, too.
 
 from typing import Final
 
-from raft_exporter.health.alerts.effect import Effect
+from raft_exporter.health.verdict.effect import Effect
 from raft_exporter.views.colours import EFFECT_COLOURS
 
 GREEN: Final = "#008060"

@@ -17,7 +17,7 @@ from grafana_foundation_sdk.models.dashboard import (
 )
 
 from grafana import palette
-from raft_exporter.health.alerts.effect import EFFECT_LABELS, EFFECT_NUMBERS, Effect
+from raft_exporter.health.verdict.effect import EFFECT_LABELS, EFFECT_NUMBERS, Effect
 from raft_exporter.views.colours import EFFECT_COLOURS
 
 NO_DATA: Final = -1

@@ -9,11 +9,11 @@ from collections.abc import Callable
 from typing import Final
 
 from raft_exporter.cluster.evidence import Evidence, NodeIdentity, Sign
+from raft_exporter.cluster.observation_log import WINDOW, StoredLog
 from raft_exporter.cluster.roster import Roster
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.health.inputs.sidecar_status import SidecarStatus
 from raft_exporter.health.pipeline import HealthChecks
-from raft_exporter.health.problems.earlier_starts import EarlierStarts
 from raft_exporter.runtime.internal_errors import INTERNAL_ERRORS
 from raft_exporter.runtime.logs import event
 from raft_exporter.sources.sidecars.without_report import SEALED_WITHOUT_ID, WITHOUT_ID, UnnamedNode
@@ -86,7 +86,7 @@ class Conclusions:
             cluster_id=opinion.cluster_id,
             removed=self.health.sidecar.api_sign is Sign.REMOVED,
             lacks_volume=self.state.volume.missing is not None,
-            has_ticket=any(not each.has_ended for each in self.health.exported.series.values()),
+            has_ticket=any(not each.has_ended for each in self.health.series.values()),
         )
 
     def restore(self, stored: Stored, cluster: str, now: float) -> float | None:
@@ -111,13 +111,13 @@ class Conclusions:
         self.overrides.restore(stored.overrides)
         if stored.roster is not None:
             state.roster.restore(stored.roster, now)
-        if stored.problems is not None:
-            self.health.earlier_starts.restore(stored.problems, wall, now)
         self.stored_node = stored_node
         if not is_ours:
             event(_log, logging.WARNING, _OTHER_NAME, cluster=cluster)
             return None
         self.last_run = stored.last_run
+        if stored.observations is not None and 0 <= (ago := wall - stored.observations.at) < WINDOW:
+            state.observations.merge("", stored.observations.log, now + state.paused_for - ago)
         if stored.memory is None:
             return None
         age = wall - stored.memory_at
@@ -140,7 +140,7 @@ class Conclusions:
             measured_writes=tuple(self.health.writes.measured),
             roster=state.roster.remember() if is_trusted else None,
             history=state.history.remember(wall, now, cluster),
-            problems=self.health.remember_problems(wall, now),
+            observations=StoredLog(wall, self.health.excerpt(state, now, is_whole=True)),
             volume=state.volume.known,
         )
 
@@ -157,7 +157,7 @@ class Conclusions:
         self.events.cleared(ended)
 
     def _check_stored_node(self, node: str) -> None:
-        """Forget the restored overrides, expected voters and problems if they were not stored for ``node``.
+        """Forget the restored overrides and expected voters if they were not stored for ``node``.
 
         The cluster state drops the restored members by itself.
         """
@@ -165,5 +165,4 @@ class Conclusions:
         if stored is not None and stored != node:
             event(_log, logging.WARNING, _FOREIGN, stored=stored, node=node)
             self.overrides.forget()
-            self.health.earlier_starts = EarlierStarts()
             self.state.roster = Roster(self.state.roster.configured)

@@ -12,8 +12,6 @@ from raft_exporter.config import NodeConfig, ProbeConfig
 from raft_exporter.config.schema import AlertmanagerConfig
 from raft_exporter.health.checks import BY_NAME
 from raft_exporter.health.pipeline import HealthChecks
-from raft_exporter.health.problems import findings
-from raft_exporter.health.verdict.ledger import Ledger
 from raft_exporter.runtime.internal_errors import INTERNAL_ERRORS
 from raft_exporter.runtime.tasks import Tasks
 from raft_exporter.views.member_metrics import MemberMetrics

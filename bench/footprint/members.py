@@ -16,16 +16,15 @@ import msgpack
 from aiohttp import web
 from msgspec.structs import replace
 
-from raft_exporter.cluster.evidence import (
-    Assessment,
-    Configuration,
-    Report,
-    ReportedMember,
-    ReportedVoter,
-    Server,
-    Suffrage,
+from raft_exporter.cluster.evidence import Assessment, Configuration, Report, ReportedMember, Server, Suffrage
+from raft_exporter.cluster.observation import (
+    LogChange,
+    LogExcerpt,
+    SeenMember,
+    SidecarObservation,
+    Sight,
+    StreamExcerpt,
 )
-from raft_exporter.health.voters.standing import Absence, Standing
 from raft_exporter.sources.probe.wire import PROBE
 from raft_exporter.sources.sidecars.others import choose_reporters
 from raft_exporter.sources.sidecars.report import encode
@@ -156,19 +155,20 @@ class Members:
     def _report(self, peer: str) -> bytes:
         """Return a report with all that a real one has about each member."""
         if peer not in self._bodies:
-            voters = (
-                ReportedVoter(each, Standing.LOST, Absence.FAILED)
-                if each in self._down
-                else ReportedVoter(each, Standing.COUNTS, takes_part=True)
-                for each in sorted(self.voters)
-            )
+            views = {
+                each: SeenMember(sight=Sight.DOWN if each in self._down else Sight.WELL) for each in self.ids
+            }
+            seen = SidecarObservation(frozendict(views), hears=frozenset(self.voters))
             report = Report(
                 peer,
                 tuple(replace(_REFUSES if each in self._down else _ANSWERS, peer=each) for each in self.ids),
                 address=self.raft[peer],
                 configuration=Configuration(tuple(map(self._server, self.ids)), None),
                 host_names=tuple((each, f"host-{number}") for number, each in enumerate(self.ids)),
-                assessment=Assessment(voters=tuple(voters)),
+                assessment=Assessment(),
+                observations=LogExcerpt(
+                    (StreamExcerpt(peer, 1, 0.0, changes=(LogChange(0.0, seen),)),), is_whole=True
+                ),
             )
             self._bodies[peer] = encode(report)
         return self._bodies[peer]

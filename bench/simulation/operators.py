@@ -1,7 +1,7 @@
 """Sidecars with their health checks, and an operator on each host who asks them twice per second."""
 
 from collections import defaultdict
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Callable, Iterator
 from typing import Final, NamedTuple, cast
 
 from msgspec import to_builtins
@@ -13,7 +13,6 @@ from bench.shared.simulator.spans import Span, Spans
 from bench.shared.simulator.world import World
 from bench.simulation.write_probe import SimulatedWriteProbe
 from lab.delivery.exports import SCRAPE_INTERVAL, Exports, Post, Reader, Scrape
-from lab.delivery.shadow import Shadow
 from lab.judges import claims
 from lab.judges.durations import Age
 from raft_exporter.cluster.evidence import (
@@ -31,6 +30,7 @@ from raft_exporter.cluster.evidence import (
     RoleChanged,
     StatusLost,
 )
+from raft_exporter.cluster.observation_log import only_of
 from raft_exporter.cluster.override import IGNORE, Override
 from raft_exporter.health.advice.restart import RestartAdvice, restart_advice
 from raft_exporter.health.checks import BY_NAME
@@ -108,7 +108,7 @@ class Answers(StateHistory):
     def __init__(self, raft: History) -> None:
         super().__init__()
         self.answers: dict[str, list[Answer]] = defaultdict(list)
-        self.exports, self.new_exports = Exports(), Exports()
+        self.exports = Exports()
         """The second is what the new core exports, if it runs."""
         self.raft, self.committing = raft, raft.committing
         self.ages: list[tuple[str, str, Age]] = []
@@ -127,15 +127,13 @@ def ask(
     *,
     raft: History | None = None,
     only: Spans | None = None,
-    compares: bool = False,
 ) -> Answers:
     """Run the Raft cluster and the sidecars in a world, and return their answers.
 
     The operators ask ``until`` a time, and ``only`` at some times if those are given. Prometheus goes on
-    until no sidecar exports a problem. ``raft`` replaces what Raft would do in this world. With
-    ``compares``, the new core runs too.
+    until no sidecar exports a problem. ``raft`` replaces what Raft would do in this world.
     """
-    simulation = _Simulation(world, raft, compares=compares)
+    simulation = _Simulation(world, raft)
     answers = simulation.answers
 
     def running(now: float) -> dict[str, _Sidecar]:
@@ -158,9 +156,7 @@ def ask(
                 exports.scrapes[node][round(now)] = sidecars[node].scrape(now) if node in sidecars else None
         answers.ended = now
         exports.direct += (post for sidecar in sidecars.values() for post in sidecar.direct(now))
-        if compares:
-            _read_shadows(answers.new_exports, world, sidecars, now)
-        if now >= until and exports.is_quiet and answers.new_exports.is_quiet:
+        if now >= until and exports.is_quiet:
             simulation.stop()
         else:
             simulation.at(now + 1, read_all)
@@ -171,14 +167,6 @@ def ask(
     for states in answers.states.values():
         states[:] = [each for each in states if each.at < until]
     return answers
-
-
-def _read_shadows(exports: Exports, world: World, running: Mapping[str, _Sidecar], now: float) -> None:
-    shadows = {node: sidecar.shadow for node, sidecar in running.items() if sidecar.shadow}
-    for phase, node in enumerate(world.script.sidecars):
-        if now % SCRAPE_INTERVAL == phase:
-            exports.scrapes[node][round(now)] = shadows[node].scrape(now) if node in shadows else None
-    exports.direct += (post for shadow in shadows.values() for post in shadow.direct(now))
 
 
 def wait_for(
@@ -223,9 +211,8 @@ def _ages(health: HealthView) -> Iterator[tuple[str, float]]:
 
 
 class _Simulation(Simulation):
-    def __init__(self, world: World, raft: History | None, *, compares: bool = False) -> None:
+    def __init__(self, world: World, raft: History | None) -> None:
         super().__init__(world, raft)
-        self.compares = compares
         self.history = self.answers = Answers(self.raft)
         self.planned = dict(world.script.maintenances)
         """The maintenances that have not started yet."""
@@ -239,7 +226,6 @@ class _Sidecar(Sidecar):
         self, simulation: _Simulation, node: str, now: float, ends: float, kept: Kept | None
     ) -> None:
         self._health = HealthChecks()
-        self.shadow = Shadow(now) if simulation.compares else None
         self._unserved_since: float | None = None
         self._forwarded_at: float | None = None
         self._probe: SimulatedWriteProbe | None = None
@@ -275,8 +261,8 @@ class _Sidecar(Sidecar):
         self.overrides: OverrideService = OverrideService(self.state, events, self._wall, lambda: self._now)
         if isinstance(before := simulation.sidecars.get(node), _Sidecar) and self.world.script.has_store:
             self.overrides.restore(before.overrides.entries())
-            if self.shadow:
-                self.shadow.take(before.shadow, now, now, is_trusted=True)
+            stored = before._health.excerpt(before.state, before._clock.read(before._now), is_whole=True)
+            self.state.observations.merge("", stored, self._time(now) - (now - before._now))
 
     def scrape(self, now: float) -> Scrape:
         """Read what Prometheus reads."""
@@ -292,8 +278,10 @@ class _Sidecar(Sidecar):
         """Return what it sends to Alertmanager."""
         return self._reader.direct(self._time(now), now)
 
-    def report(self, now: float) -> Report | None:
-        report = self._health.report(self.state, self._time(now))
+    def report(self, now: float, *, is_whole: bool) -> Report | None:
+        report = self._health.report(self.state, self._time(now), is_whole=is_whole)
+        if report and report.observations and not has_secret(self.world.script.seed):
+            report = replace(report, observations=only_of(report.observations, {self.node}))
         if report is None or self.world.script.shares_overrides:
             return report
         muted = tuple((override.peer, override.end - self._wall()) for override in self.overrides.active())
@@ -369,9 +357,6 @@ class _Sidecar(Sidecar):
         elif isinstance(evidence, Report) and self.world.script.shares_overrides:
             other = cast("_Sidecar", self.simulation.sidecars[evidence.reporter])
             self.overrides.take(other.sent_overrides())
-        if isinstance(evidence, Report) and self.shadow:
-            sender = cast("_Sidecar", self.simulation.sidecars[evidence.reporter])
-            self.shadow.take(sender.shadow, now, now, is_trusted=has_secret(self.world.script.seed))
         super()._observed(evidence, now)
         if isinstance(evidence, NodeStatus):
             self._send_request(now, leads=evidence.role is Role.LEADER)
@@ -436,8 +421,6 @@ class _Sidecar(Sidecar):
         probe = self._probe.state(now, observed) if self._probe else None
         if self.state.detect(observed) or self._health.is_due(self.state, observed):
             self._health.update(self.state, observed, replace(self._own_status(now), write_probe=probe))
-        if self.shadow:
-            self.shadow.update(self.state, self._health, observed, now)
         self.overrides.update(
             members_known=self.state.knows_members, finished=self._health.maintenance.finished
         )

@@ -11,7 +11,7 @@ from typing import Any, Final
 import msgspec
 
 from raft_exporter import __version__
-from raft_exporter.cluster.evidence import MAX_ENTRIES
+from raft_exporter.cluster.limits import MAX_ENTRIES
 from raft_exporter.cluster.override import FORCED, MAX_TEXT, Override
 from raft_exporter.health.advice.restart import RestartAdvice
 from raft_exporter.sources.sidecars.proof import SCHEME

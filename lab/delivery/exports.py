@@ -110,7 +110,7 @@ class Reader:
                 Texts(*(alert["annotations"].get(name, "").removeprefix("Raft: ") for name in Texts._fields)),
                 *(datetime.fromisoformat(alert[name]).timestamp() for name in ("startsAt", "endsAt")),
             )
-            for alert in alerts_of(self._health.exported, self._state, Origin(), observed, now)
+            for alert in alerts_of(self._health, Origin(), observed, now)
         ]
 
 

@@ -10,7 +10,6 @@ from math import inf
 from typing import Final
 
 from lab.judges.belief import Effect, Heard, Times, first_messages
-from raft_exporter.health.checks.quorum import STILL_COMMITS
 from raft_exporter.health.write_sentences import WriteEffect
 
 CALM: Final = 60.0
@@ -31,7 +30,7 @@ class Gravity(IntEnum):
 
 def says_writes_may_stop(summary: str) -> bool:
     """Return whether the title of a page about an outage says that writes still work."""
-    return WriteEffect.MAY_STOP in summary or STILL_COMMITS.summary in summary
+    return WriteEffect.MAY_STOP in summary
 
 
 def gravity(page: Heard) -> Gravity:

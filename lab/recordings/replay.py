@@ -17,24 +17,17 @@ _ASKED_EVERY = 5.0
 
 
 class Replayed(NamedTuple):
-    """``views`` has the answers of /api/v1/cluster at some times, by server.
-
-    ``new_scrapes`` are those of the new core, if it has run.
-    """
+    """``views`` has the answers of /api/v1/cluster at some times, by server."""
 
     scrapes: Scrapes
     views: list[tuple[float, dict[str, dict]]]
     answers: list[RestartAnswer]
-    new_scrapes: Scrapes
 
 
-def replay(recording, *, compares=False):
-    """Return what today's code makes of a recording.
-
-    With ``compares``, the new core runs too, and the result has no views and no restart answers.
-    """
-    run = _Run(recording, compares)
-    asked = () if compares else takewhile(recording.ended.__gt__, count(recording.began, _ASKED_EVERY))
+def replay(recording):
+    """Return what today's code makes of a recording."""
+    run = _Run(recording)
+    asked = takewhile(recording.ended.__gt__, count(recording.began, _ASKED_EVERY))
     for time, action, *arguments in heapq.merge(
         *(_actions(run.feed, each, each.timed()) for each in recording.processes),
         *(_actions(run.scrape, server, samples) for server, samples in recording.scrapes.items()),
@@ -50,9 +43,9 @@ def _actions(action, subject, timed):
 
 
 class _Run:
-    def __init__(self, recording, compares):
-        self.result = Replayed(defaultdict(dict), [], [], defaultdict(dict))
-        self._recording, self._compares = recording, compares
+    def __init__(self, recording):
+        self.result = Replayed(defaultdict(dict), [], [])
+        self._recording = recording
         self._servers = recording.servers
         self._sidecars, self._databases = {}, {}
 
@@ -67,9 +60,6 @@ class _Run:
         if sidecar := self._sidecars.get(server):
             sidecar.answers_at(time)
         self.result.scrapes[server][round(time)] = sidecar.scrape() if sidecar and is_up else None
-        if self._compares:
-            scrape = sidecar.shadow.scrape(time) if sidecar and is_up else None
-            self.result.new_scrapes[server][round(time)] = scrape
 
     def ask(self, time):
         running = {server: each for server, each in self._sidecars.items() if each.answers_at(time)}
@@ -85,14 +75,12 @@ class _Run:
         if ended := self._sidecars.get(server):
             self._databases[server] = ended.database(self._databases.get(server))
         fields = next((each.changes for each in process.records if isinstance(each, Detection)), {})
-        sidecar = ReplayedSidecar(began, time, fields, self._answering, has_shadow=self._compares)
+        sidecar = ReplayedSidecar(began, time, fields, self._answering)
         self._sidecars[server] = sidecar
         if not process.has_database:
             self._databases.pop(server, None)
         elif stored := self._databases.get(server):
             sidecar.restore(stored)
-            if self._compares:
-                sidecar.shadow.take(ended.shadow, time, time, is_trusted=True)
 
     def _answering(self, host, time):
         sidecar = self._sidecars.get(self._servers.get(host_of(host), host))

@@ -6,9 +6,8 @@ import msgspec
 from msgspec.structs import replace
 
 from lab.delivery.exports import Reader
-from lab.delivery.shadow import Shadow
 from lab.recordings.recording import Arrived
-from raft_exporter.cluster.evidence import OtherReport, Outcome, ProbeKind, ProbeResult
+from raft_exporter.cluster.evidence import OtherReport, Outcome, ProbeKind, ProbeResult, SidecarPaused
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.thresholds import Thresholds
 from raft_exporter.conclusions import Conclusions
@@ -34,11 +33,10 @@ class ReplayedSidecar:
     """``began`` is its first record, and ``time`` that moment in the lab.
 
     ``fields`` has the first values of its status and its circumstances. ``answering`` returns the sidecar
-    that answers on a host at a time, by the host's name or address. With ``has_shadow``, the new core
-    runs too.
+    that answers on a host at a time, by the host's name or address.
     """
 
-    def __init__(self, began, time, fields, answering, *, has_shadow=False):
+    def __init__(self, began, time, fields, answering):
         self._answering = answering
         self._at = self._now = began.at
         self._time, self._wall_offset = time, began.wall - began.at
@@ -54,7 +52,6 @@ class ReplayedSidecar:
         )
         self._health = self._conclusions.health
         self._reader = Reader(self.state, self._health)
-        self.shadow = Shadow(time) if has_shadow else None
 
     def answers_at(self, time):
         """Return whether the process runs at a time of the lab, and let its clock show that time."""
@@ -63,8 +60,11 @@ class ReplayedSidecar:
 
     def feed(self, time, record):
         """Replay a record that has this time in the lab."""
+        left_out = (time - self._time) - (record.at - self._at)
         self._time, self._at, self._now = time, record.at, record.at
         match record:
+            case Took(evidence=SidecarPaused()):
+                self._take(SidecarPaused(max(left_out, 0.0)))
             case Took(evidence=ProbeResult(kind=ProbeKind.SIDECAR, outcome=Outcome.BAD_ANSWER) as result):
                 self._take(replace(result, has_ticket=self._has_ticket(result.peer)))
             case Took(evidence=evidence):
@@ -85,7 +85,7 @@ class ReplayedSidecar:
         stored = self._conclusions.to_store(known.cluster, has_secret=known.has_secret)
         before = before or Stored()
         kept = ("memory", "memory_at") if stored.memory is None else ()
-        kept += tuple(name for name in ("history", "problems") if getattr(stored, name) is None)
+        kept += tuple(name for name in ("history", "observations") if getattr(stored, name) is None)
         return replace(stored, **{name: getattr(before, name) for name in kept})
 
     def scrape(self):
@@ -103,9 +103,9 @@ class ReplayedSidecar:
             restart_advice(self.state, self._health, each.server.id, self._now, verdict) for each in voters
         ]
 
-    def report(self):
+    def report(self, *, is_whole):
         """Return the body of the report. None while the node's id is unknown."""
-        report = self._health.report(self.state, self._now)
+        report = self._health.report(self.state, self._now, is_whole=is_whole)
         entries = self._conclusions.overrides.entries()
         return report and own_report(report, entries, self._token, self._wall())
 
@@ -132,7 +132,7 @@ class ReplayedSidecar:
         """The sender had a report in the real run. It can lack one here if the replay has restarted it."""
         peer, sender = arrived.peer, self._answering(arrived.sender, self._time)
         result = ProbeResult(peer, ProbeKind.SIDECAR, Outcome.OK, host_age=0.0)
-        if not (body := sender and sender.report()):
+        if not (body := sender and sender.report(is_whole=peer not in self.state.observations.complete)):
             self._take(replace(result, outcome=Outcome.BAD_ANSWER if sender else Outcome.REFUSED))
             return
         is_proved = self._circumstances.has_secret or self._circumstances.has_token
@@ -142,8 +142,6 @@ class ReplayedSidecar:
             return
         self._take(replace(result, round_trip=arrived.age))
         self._take(replace(message.report, age=arrived.age))
-        if self.shadow and peer in self.state.reports.latest():
-            self.shadow.take(sender.shadow, self._time, self._time, is_trusted=is_proved)
         if not self.state.is_foreign(message.report):
             self._conclusions.overrides.take(message.overrides, fresh=message.fresh)
 
@@ -167,8 +165,6 @@ class ReplayedSidecar:
         self._conclusions.detect(detection.at, self._present_status)
         if errors := self._health.errors:
             raise next(iter(errors.values()))
-        if self.shadow:
-            self.shadow.update(state, self._health, detection.at, self._time)
 
     def _present_status(self):
         if self._status is None:

@@ -8,7 +8,7 @@ from typing import Any, Final, TypeAlias
 from msgspec.structs import replace
 
 from raft_exporter.cli import main
-from raft_exporter.cluster.evidence import MAX_VOTERS
+from raft_exporter.cluster.limits import MAX_VOTERS
 from raft_exporter.config import Config, SidecarConfig, check, parse_peer, parse_sidecar, without_own_peer
 from raft_exporter.config.addresses import (
     parse_address,

@@ -12,9 +12,9 @@ from raft_exporter.cli.other_systems import other_systems
 from raft_exporter.cli.output import show, show_json
 from raft_exporter.cli.sidecar_options import SidecarChoice, with_choice
 from raft_exporter.cli.terminal import Terminal
-from raft_exporter.health.alerts.effect import Effect
-from raft_exporter.health.alerts.status import MUTED, OK, UNKNOWN, headline
 from raft_exporter.health.checks.check import Severity
+from raft_exporter.health.verdict.effect import Effect
+from raft_exporter.health.verdict.status import MUTED, OK, UNKNOWN, headline
 from raft_exporter.views.cluster_view import HealthView
 from raft_exporter.views.terminal.problems import EffectLine, problems
 from raft_exporter.web.client import SidecarClient

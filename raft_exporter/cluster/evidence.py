@@ -10,30 +10,15 @@ Raft process beside this sidecar. Two fields occur in many records:
 """
 
 from enum import StrEnum
-from typing import Annotated, Final, TypeVar
+from typing import Annotated
 
 from msgspec import Meta, Struct
 
+from raft_exporter.cluster.limits import MAX_VOTERS, Address, Age, Count, Id, Identity, Name, Rows
+from raft_exporter.cluster.observation import LogExcerpt
+
 # The limits for the values in another sidecar's report. Decoders check them, and constructors do not. They
 # also apply to evidence files, so a lower limit would refuse files that users have stored.
-MAX_ENTRIES: Final = 1000
-"""The maximum length of each list, such as the members, the servers and the overrides."""
-MAX_ID: Final = 256
-MAX_ADDRESS: Final = 1024
-MAX_VOTERS: Final = 99
-"""The largest number of voters that a setting or a report may state."""
-
-MAX_IDENTITY_IDS: Final = 64
-"""The most ids in the identity of a cluster's data."""
-
-_Row = TypeVar("_Row")
-Rows = Annotated[tuple[_Row, ...], Meta(max_length=MAX_ENTRIES)]
-Age = Annotated[float, Meta(ge=0, le=1e12)]
-Count = Annotated[int, Meta(ge=0, le=2**63 - 1)]
-Id = Annotated[str, Meta(min_length=1, max_length=MAX_ID)]
-Name = Annotated[str, Meta(max_length=MAX_ID)]
-Address = Annotated[str, Meta(max_length=MAX_ADDRESS)]
-Identity = Annotated[tuple[Id, ...], Meta(max_length=MAX_IDENTITY_IDS)]
 
 
 class Role(StrEnum):
@@ -539,6 +524,9 @@ class SidecarPaused(Struct, frozen=True, tag=True):
     Only a pause longer than T counts. T is the node's HeartbeatTimeout, limited to between 0.3 and 1 s.
     """
 
+    seconds: float = 0.0
+    """The time that the observed clock has left out."""
+
 
 class ReportedLog(Struct, frozen=True):
     """The last log index and the term of a node, as its own sidecar knew them ``age`` seconds ago."""
@@ -546,18 +534,6 @@ class ReportedLog(Struct, frozen=True):
     index: int
     age: float
     term: int | None = None
-
-
-class ReportedVoter(Struct, frozen=True, rename={"takes_part": "confirms"}):
-    """Whether a voter counts toward the failure tolerance, according to the reporting sidecar.
-
-    The fields have the values of :class:`raft_exporter.health.voters.standing.Voter`.
-    """
-
-    peer: Id
-    standing: Id
-    absence: Name = ""
-    takes_part: bool = False
 
 
 class ReportedOverride(Struct, frozen=True):
@@ -568,75 +544,6 @@ class ReportedOverride(Struct, frozen=True):
     until_online: bool = False
     author: str = ""
     reason: str = ""
-
-
-class UnverifiedProblem(Struct, frozen=True):
-    """A problem that was detected earlier, and that may or may not have ended: no sidecar can check it.
-
-    Sidecars list these problems in their reports, so that a sidecar that restarts learns of them.
-
-    ``check`` and ``peer`` identify the problem, and ``members`` are the members that it is about.
-    ``sidecars`` are the sidecars that had detected it, and ``leader`` is the member that led at that time.
-    """
-
-    check: Id
-    peer: Name = ""
-    cause: Name = ""
-    members: Rows[Id] = ()
-    sidecars: Rows[Id] = ()
-    leader: Address = ""
-    missing: Rows[Id] = ()
-    """The voters in the label ``missing`` of the problem's alert."""
-
-
-class Told(Struct, frozen=True):
-    """An open alert: its labels, and how grave its problem was when the alert began.
-
-    ``check`` and ``peer`` identify that problem. The alert keeps them if the fault moves to another member.
-    """
-
-    check: Id
-    peer: Name = ""
-    missing: Rows[Id] = ()
-    """The voters in the label ``missing``. They stay listed if the cluster removes or replaces them."""
-    gravity: Annotated[int, Meta(ge=0, le=99)] = 0
-    """What the problem meant for writes. A higher number is graver."""
-    worsened: bool = False
-    """Whether the alert follows one of the same check that had a milder effect."""
-    is_suspicion: bool = False
-    """Whether Prometheus decides if the alert fires, so that no sidecar knows whether it was sent."""
-    diagnosis: Name = ""
-    """The fault whose first step the alert gave at its start, if other checks give the same step for it."""
-
-    @property
-    def key(self) -> tuple[str, str]:
-        """The check and the member."""
-        return self.check, self.peer
-
-
-class ReportedAbsence(Struct, frozen=True):
-    """How long a member has been away, as one sidecar reports it to the others.
-
-    The member's alerts wait until this time exceeds ``cluster.restart_time``.
-
-    The member stopped ``age`` seconds ago. It has been back for ``back_for`` seconds, or 0 if it is still
-    away.
-    """
-
-    peer: Id
-    age: Age
-    back_for: Age = 0.0
-
-
-class ReportedGap(Struct, frozen=True):
-    """A time in which the cluster could not rely on the voter ``peer``. It ended ``age`` seconds ago.
-
-    ``is_restart`` is whether the voter's server has stopped in that time.
-    """
-
-    peer: Id
-    age: Age
-    is_restart: bool = False
 
 
 class Seat(Struct, frozen=True):
@@ -752,34 +659,15 @@ class ReportedHistory(Struct, frozen=True):
     acceptance: Acceptance | None = None
 
 
-ASSESSMENT_KEYS: Final = {
-    "abstains": "blind",
-    "cant_tell": "unsure",
-    "cant_tell_members": "unseen",
-}
-"""The names under which fields of ``Assessment`` appear in reports and in evidence files.
-
-Stored evidence files have these names, so they can't follow the names in the code.
-"""
-
-
-class Assessment(Struct, frozen=True, rename=ASSESSMENT_KEYS):
-    """What another sidecar concludes from its own evidence, besides the checks that fire there.
+class Assessment(Struct, frozen=True):
+    """What another sidecar knows about its node, its settings and its overrides.
 
     ``sources/sidecars/report.py`` derives the wire format from these fields. So a new field needs a limit in
-    its type, and a default that means "can't tell": evidence files and the last release's reports lack it.
+    its type, and a default that means "can't tell": stored evidence files lack it.
     """
 
     leader: Address = ""
     """The id of the leader according to the reporter. Empty if it knows none."""
-    voters: Rows[ReportedVoter] = ()
-    confirming: Rows[tuple[Id, Name]] = ()
-    """The problems that the reporting sidecar has detected, but that do not fire yet.
-
-    Each is a pair of the check's name and the member's id.
-    """
-    abstains: Rows[Id] = ()
-    """The checks on which the reporting sidecar does not vote, because it has no data source for them."""
     disabled: Rows[Id] = ()
     overrides: Rows[ReportedOverride] = ()
     reserved: Name | None = ""
@@ -791,21 +679,6 @@ class Assessment(Struct, frozen=True, rename=ASSESSMENT_KEYS):
     """Pairs of a member's id and a :class:`Sign` that the reporter observes about that member."""
     leaderless: bool = False
     """The reporter's node runs, and has no leader."""
-    applies_nothing: bool = False
-    """The state machine of the reporter's node hangs."""
-    cant_tell: Rows[Id] = ()
-    """The checks that the reporting sidecar can't evaluate at present, because it lacks evidence.
-
-    If that sidecar reports no problem for such a check, that does not show that the problem has ended.
-    """
-    cant_tell_members: Rows[Id] = ()
-    """The members about which the reporter has too little evidence to vote."""
-    unverified: Rows[UnverifiedProblem] = ()
-    resolved: Rows[tuple[Id, Name]] = ()
-    """The problems that the reporting sidecar has seen end in the last two minutes.
-
-    Each is a pair of the check's name and the member's id.
-    """
     restarted: Rows[tuple[Id, Age]] = ()
     """The maintenances in which the reporting sidecar has seen the member restart.
 
@@ -813,20 +686,6 @@ class Assessment(Struct, frozen=True, rename=ASSESSMENT_KEYS):
     """
     uptime: Age | None = None
     """The seconds since the reporter started."""
-    absences: Rows[ReportedAbsence] = ()
-    waiting: Rows[tuple[Id, Name, Age]] = ()
-    """The problems whose alerts are delayed, because a stopped member still has time to restart.
-
-    Each entry has the check's name, the member's id, and the seconds of delay that are left.
-    """
-    at_risk: Rows[Id] = ()
-    """The members for which ``quorum_at_risk`` fires."""
-    misses_leader: bool = False
-    """Whether the leader's sidecar has stopped reporting. A new sidecar can't know that there was one."""
-    told: Rows[Told] = ()
-    """The open alerts of the reporting sidecar. The other sidecars give theirs the same labels."""
-    outage_age: Age | None = None
-    """The seconds since the start of the outage that the reporter exports. None if that start is unknown."""
     restart_time: Age | None = None
     """The reporter's ``cluster.restart_time``. 0: not set. None: not reported."""
     expected_voters: Annotated[int, Meta(ge=0, le=MAX_VOTERS)] | None = None
@@ -835,8 +694,6 @@ class Assessment(Struct, frozen=True, rename=ASSESSMENT_KEYS):
     """The state of the reporting sidecar's write probe. None if the probe is off."""
     step_times: StepTimes | None = None
     """How long the steps of a write take at the reporter's node."""
-    gaps: Rows[ReportedGap] = ()
-    """The recent restarts and dropouts of the voters, the oldest of each voter first."""
     database_size: Count | None = None
     """The bytes of the database of the reporter's server, without its free pages. None if that is unknown."""
     forwarded_age: Age | None = None
@@ -846,7 +703,7 @@ class Assessment(Struct, frozen=True, rename=ASSESSMENT_KEYS):
 
 
 class Report(Struct, frozen=True, tag=True):
-    """What a sidecar shares with the others: its contacts, its node's state, and its problems.
+    """What a sidecar shares with the others: its contacts, its node's state, and its observations.
 
     ``reporter`` is the id of that sidecar's node. docs/development/protocols.md describes the wire format.
 
@@ -863,10 +720,8 @@ class Report(Struct, frozen=True, tag=True):
 
     These fields are about the reporting sidecar:
 
-    - ``checks`` has the check and the member of each problem that fires there. ``causes`` has the check, the
-      member and the name of the cause, for each such problem whose cause is known.
     - ``muted`` has the members with an override that only this reporter has, each with the seconds left.
-    - ``assessment`` is None if the report contains only evidence.
+    - ``observations`` has the recent changes in its log of observations, or that whole log.
     """
 
     reporter: str
@@ -876,14 +731,12 @@ class Report(Struct, frozen=True, tag=True):
     configuration: Configuration | None = None
     heartbeat_timeout: float | None = None
     age: float = 0.0
-    checks: tuple[tuple[str, str], ...] = ()
     leads: bool = False
     muted: tuple[tuple[str, float], ...] = ()
     log: ReportedLog | None = None
     has_leader: bool = False
     sealed: bool = False
     api_down: bool = False
-    causes: tuple[tuple[str, str, str], ...] = ()
     address: str = ""
     cluster_id: str = ""
     leader: str = ""
@@ -908,6 +761,7 @@ class Report(Struct, frozen=True, tag=True):
     The time keeps counting across restarts of that sidecar.
     """
     starting: bool = False
+    observations: LogExcerpt | None = None
 
 
 class OtherReport(Struct, frozen=True, tag=True):

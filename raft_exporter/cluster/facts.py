@@ -118,7 +118,7 @@ class MemberEvidence(Struct):
     reported_closed_at: float = NEVER
     """When the member's own sidecar last reported that the member's Raft port is closed."""
     reported_stalled: bool = False
-    """The check ``peer_stalled`` fires for the member at another sidecar."""
+    """Another sidecar has seen the member stalled for longer than a frozen process can be."""
     unwatched_at: float = NEVER
     """The last time at which the member was ``stalled``, and no sidecar was able to observe its process.
 

@@ -6,7 +6,8 @@
 from collections.abc import Sequence
 from typing import Final
 
-from raft_exporter.cluster.evidence import MAX_IDENTITY_IDS, ClusterIdentity
+from raft_exporter.cluster.evidence import ClusterIdentity
+from raft_exporter.cluster.limits import MAX_IDENTITY_IDS
 from raft_exporter.cluster.states import NEVER
 
 _AT_INDEX: Final = "@index:"

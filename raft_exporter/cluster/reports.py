@@ -2,7 +2,7 @@
 
 One sidecar alone can't tell a dead member from a broken link to it. :class:`Reports` keeps the latest report
 of each other sidecar, and :func:`summarize` reduces them to the failure detector's input for one member.
-``health`` reads the same reports for its votes.
+``health`` reads the same reports for the restart advice.
 """
 
 from collections.abc import Collection
@@ -45,7 +45,7 @@ class ReceivedReport(Struct, frozen=True):
     """The latest report of one other sidecar. ``at`` is when it was created, by this sidecar's clock.
 
     ``members`` has the report's rows by member id, with times of this sidecar's clock in place of ages.
-    ``assessment`` has the reporter's own conclusions, and is empty if the report has none.
+    ``assessment`` is empty if the report has none.
     """
 
     report: Report
@@ -156,15 +156,6 @@ def is_watched(peer: str, credible: dict[str, ReceivedReport]) -> bool:
     """
     of_leaders = (received.members.get(peer) for received in credible.values() if received.report.leads)
     return peer in credible or any(contact and contact.unconnected is None for contact in of_leaders)
-
-
-def is_reported_stalled(peer: str, credible: dict[str, ReceivedReport]) -> bool:
-    """Return whether the check ``peer_stalled`` fires for ``peer`` at another sidecar.
-
-    A member whose whole process is frozen becomes offline before that check can fire. So a firing check shows
-    that the process runs, and only its main loop hangs.
-    """
-    return any(("peer_stalled", peer) in received.report.checks for received in credible.values())
 
 
 def summarize(peer: str, credible: dict[str, ReceivedReport], thresholds: Thresholds) -> ReportSummary:

@@ -7,7 +7,7 @@ API and the event log read the result.
 This module does no I/O and reads no clock: ``now``, the observed time in seconds, is an argument.
 """
 
-from collections.abc import Callable, Iterable, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 from typing import Any, Final
 
 from msgspec.structs import replace
@@ -52,13 +52,14 @@ from raft_exporter.cluster.membership import Members
 from raft_exporter.cluster.mutes import Mutes
 from raft_exporter.cluster.names import HOST_NAME, listed, spellings
 from raft_exporter.cluster.node import LATE_VALID, Node
+from raft_exporter.cluster.observation import Sight
+from raft_exporter.cluster.observation_log import Log, LogEntry, only_of
 from raft_exporter.cluster.override import IGNORE, Override
 from raft_exporter.cluster.quorum import majority
 from raft_exporter.cluster.reports import (
     MAX_REPORTERS,
     ReceivedReport,
     Reports,
-    is_reported_stalled,
     is_watched,
     own_contact_at,
     summarize,
@@ -88,6 +89,9 @@ class ClusterState:
         self.started_at = now
         self.resumed_at = NEVER
         """When the last pause of the sidecar, or the last isolation of its node, ended."""
+        self.paused_for = 0.0
+        """The seconds of all pauses. The clock of ``observations`` includes them, and all others do not."""
+        self.observations = Log()
         self.node = Node()
         self.inputs = InputCounters()
         self.configuration: Configuration | None = None
@@ -199,7 +203,7 @@ class ClusterState:
                 reports = replace(reports, installing_snapshot=snapshot)
                 member.evidence.main_loop_stopped = self._main_loop_stopped(now)
             elif member.detected.state is State.STALLED:
-                member.evidence.reported_stalled = is_reported_stalled(peer, credible)
+                member.evidence.reported_stalled = self._is_reported_stalled(peer, credible, now)
                 if not (is_watched(peer, credible) or member.would_hear(self.thresholds, now, heartbeats)):
                     member.evidence.unwatched_at = now
             transition = member.detect(
@@ -291,7 +295,6 @@ class ClusterState:
             installing_snapshot=self._installing_snapshot(now),
             heartbeat_timeout=self.thresholds.unit,
             configuration=self._named_configuration(),
-            checks=checks,
             leads=role is Role.LEADER and not self.node.is_standby,
             follows=role in {Role.FOLLOWER, Role.CANDIDATE},
             log=self._own_log(now),
@@ -629,17 +632,27 @@ class ClusterState:
                 for member in self.members.values():
                     member.restart_watch(now if self._reachable_since == NEVER else self._reachable_since)
 
-    def _resume(self, _: SidecarPaused, now: float) -> None:
+    def _resume(self, pause: SidecarPaused, now: float) -> None:
         """Handle the end of a pause of the sidecar: drop the reports, and restart the times without contact.
 
         The sidecar has observed nothing during the pause, so that time must not count against the members. On
         an isolated node, the times restart when the isolation ends.
         """
         self.resumed_at = now
+        self.paused_for += pause.seconds
         self.reports.keep_only(())
         if not self.isolated:
             for member in self.members.values():
                 member.restart_watch(now)
+
+    def _is_reported_stalled(self, peer: str, reporters: Collection[str], now: float) -> bool:
+        """Return whether another sidecar has seen a member stalled for longer than a frozen one can be.
+
+        A member whose whole process is frozen becomes offline before that. So only its main loop hangs.
+        """
+        times = (now + self.paused_for - ago for ago in (0.0, 10 * self.thresholds.unit))
+        rows = [self.observations.row(time) for time in times]
+        return any(all(_sees_stalled(row.get(node), peer) for row in rows) for node in reporters)
 
     def _installing_snapshot(self, now: float) -> bool:
         status = self.recent_status(now)
@@ -667,6 +680,9 @@ class ClusterState:
             self.inputs.rejected["report", "another_cluster"] += 1
         else:
             self.reports.take(report, self.thresholds, now)
+            if report.observations:
+                known = only_of(report.observations, {*self.members, *self.expected})
+                self.observations.merge(report.reporter, known, now + self.paused_for - report.age)
             self.mutes.take(report, self.expected, now)
             if report.assessment and report.assessment.history:
                 self.history.take_report(report.reporter, report.assessment.history, report.age, now)
@@ -1060,3 +1076,8 @@ class ClusterState:
 
 def _has_grown(member: Member, term: int | None) -> bool:
     return term is not None and member.term is not None and term > member.term
+
+
+def _sees_stalled(entry: LogEntry | None, peer: str) -> bool:
+    view = entry.seen.members.get(peer) if entry else None
+    return view is not None and view.sight in {Sight.STALLED, Sight.FROZEN}

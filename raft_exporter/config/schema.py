@@ -10,7 +10,7 @@ from typing import Annotated, Final, Literal, TypeAlias, get_args
 
 from msgspec import Meta, Struct
 
-from raft_exporter.cluster.evidence import MAX_VOTERS
+from raft_exporter.cluster.limits import MAX_VOTERS
 from raft_exporter.cluster.thresholds import Policy
 from raft_exporter.config import addresses, alert_labels, durations, names, urls
 from raft_exporter.config.strict_yaml import Notation

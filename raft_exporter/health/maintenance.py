@@ -8,7 +8,7 @@ one of the members that have an override, names that member in its report, and k
 the reservation if the sidecars of a majority of the voters name it. Any two majorities share a sidecar, so
 two members never have the reservation at the same time.
 
-The restart advice reads the reservation, and ``alerts/notifications.py`` reads the mutes.
+The restart advice reads the reservation, and the observation has the mutes.
 """
 
 from collections import Counter
@@ -21,10 +21,11 @@ from raft_exporter.cluster.quorum import majority
 from raft_exporter.cluster.reports import ReceivedReport
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import DOWN, State
-from raft_exporter.health.checks.check import CheckInput
+from raft_exporter.health.checks.check import CheckInput, HealthCheck
 from raft_exporter.health.history.log_lag import CAUGHT_UP
 from raft_exporter.health.inputs.sidecar_status import CLOCK_DIFFERENCE
-from raft_exporter.health.problems.problem import Problem
+from raft_exporter.health.moment.faults import Kind
+from raft_exporter.health.moment.moment import ClusterMoment
 
 _SETTLED: Final = 20.0
 """Seconds for which a restarted member must be healthy again before its maintenance ends.
@@ -32,6 +33,9 @@ _SETTLED: Final = 20.0
 One HeartbeatTimeout is added to this time. The wait lets Prometheus scrape all sidecars, and see that the
 member's problems have ended, while those problems are still muted.
 """
+
+_TAKE_PART: Final = {Kind.FULL_DISK, Kind.CANNOT_CONNECT, Kind.CRASHES}
+"""The faults with which a member still follows the leader."""
 
 _Identity: TypeAlias = tuple[str, float]
 """Identifies one override at all sidecars: the id of its member, and its ``set_at``."""
@@ -68,14 +72,9 @@ def in_maintenance(state: ClusterState, now: float) -> frozenset[str]:
     return frozenset(override.peer for override in all_overrides(state, now) if override.until_online)
 
 
-def muted_members(problem: Problem, overrides: Iterable[ReportedOverride]) -> set[str]:
-    """Return the members whose overrides can mute this kind of problem.
-
-    An ordinary override applies to any problem. A maintenance applies only to a problem that a restart can
-    cause, and that does not block writes.
-    """
-    is_expected = problem.check.meaning.caused_by_restart and problem.blocks_writes is False
-    return {override.peer for override in overrides if is_expected or not override.until_online}
+def muted_members(check: HealthCheck, overrides: Iterable[ReportedOverride]) -> set[str]:
+    """Return the members whose overrides mute a check. A maintenance mutes only what a restart can cause."""
+    return {each.peer for each in overrides if check.is_muted_by_maintenance or not each.until_online}
 
 
 class Maintenance:
@@ -100,7 +99,7 @@ class Maintenance:
         """
         return tuple(self._away_at)
 
-    def update(self, inputs: CheckInput) -> None:
+    def update(self, inputs: CheckInput, moment: ClusterMoment) -> None:
         """Follow each maintenance, and choose the member for the next restart."""
         state, now = inputs.state, inputs.now
         active = _active(state, now)
@@ -113,7 +112,7 @@ class Maintenance:
         self._away_at = {key: at for key, at in self._away_at.items() if key in overrides}
         for key, override in overrides.items():
             if key in self._away_at:
-                self._away_at[key] = self._away_at[key] if is_back(inputs, override.peer) else now
+                self._away_at[key] = self._away_at[key] if _is_back(inputs, moment, override.peer) else now
             elif override.until_online and _has_restarted(inputs, override, self._starts[key]):
                 self._away_at[key] = now
         # A server that leaves the cluster when it stops is a new member after its start.
@@ -237,12 +236,12 @@ def _has_restarted(inputs: CheckInput, override: ReportedOverride, start: _Start
     return is_new and _timeouts(member) > start.timeouts
 
 
-def is_back(inputs: CheckInput, peer: str) -> bool:
+def _is_back(inputs: CheckInput, moment: ClusterMoment, peer: str) -> bool:
     """Return whether a member is online, follows the leader, and has caught up."""
-    log, voter = inputs.trends.log, inputs.voters.get(peer)
+    log, fault = inputs.trends.log, moment.faults.get(peer)
     has_caught_up = peer not in log.returning and (log.behind.get(peer) or 0.0) <= CAUGHT_UP
     is_online = inputs.state.members[peer].detected.state is State.ONLINE
-    return is_online and has_caught_up and (voter is None or voter.takes_part)
+    return is_online and has_caught_up and (fault is None or fault.kind in _TAKE_PART)
 
 
 def _timeouts(member: Member) -> int:

@@ -10,9 +10,6 @@ The effect stays a field of its own until :func:`joined` puts it beside the caus
 from enum import StrEnum
 from typing import Final
 
-from raft_exporter.health.history.writes import Writes
-from raft_exporter.health.voters.failure_tolerance import Quorum
-
 
 class WriteEffect(StrEnum):
     """What a problem means for writes. The value is the sentence that people read."""
@@ -46,52 +43,6 @@ NO_ALL_CLEAR: Final = "This is not an all-clear. If writes still fail, another p
 Alertmanager sends that message up to half a minute later, so it must stay true if writes return at once.
 """
 STILL_SLOW: Final = "Writes have just failed, and are still slow. They may fail again."
-
-_WHILE_BLOCKED: Final = {
-    WriteEffect.MAY_BE_BLOCKED: WriteEffect.BLOCKED,
-    WriteEffect.SLOW: WriteEffect.UNSTEADY,
-    WriteEffect.ONE_MORE_STOPS: WriteEffect.NO_TOLERANCE,
-    WriteEffect.ONE_MORE_MAY_STOP: WriteEffect.NO_TOLERANCE,
-}
-"""What replaces each effect that is too hopeful while writes are blocked."""
-_OUTAGES: Final = {
-    WriteEffect.NONE_POSSIBLE,
-    WriteEffect.HANG,
-    WriteEffect.MAY_BE_BLOCKED,
-    WriteEffect.FORWARDED_MAY_FAIL,
-}
-
-
-def effect_by_record(usual: WriteEffect | None, writes: Writes) -> WriteEffect | None:
-    """Return the effect to state for a problem, given its ``usual`` effect and the record of writes."""
-    if usual is WriteEffect.FORWARDED_MAY_FAIL and writes.probes.fail:
-        return WriteEffect.BLOCKED
-    if usual is WriteEffect.BLOCKED and writes.probes.worked:
-        return WriteEffect.MOST_FAIL
-    if usual and writes.work is False:
-        return _WHILE_BLOCKED.get(usual, usual)
-    return WriteEffect.MAY_STOP if writes.may_stop and usual in _OUTAGES else usual
-
-
-def present_state(writes: Writes, quorum: Quorum | None, *, following: int, size: int, is_total: bool) -> str:
-    """Return whether writes work at present, and with how many voters if one is missing.
-
-    ``following`` is the most voters that can follow the leader, and ``size`` the number that the cluster
-    should have. ``is_total`` is whether a problem shows that no server accepts writes. Without that proof,
-    the leader may still accept the writes that reach it directly.
-    """
-    if writes.work is False:
-        return WriteEffect.NONE_POSSIBLE if is_total else WriteEffect.MOST_FAIL
-    if not writes.work or quorum is None:
-        return WriteEffect.UNKNOWN
-    if writes.may_stop:
-        return WriteEffect.MAY_STOP
-    working, seats = min(quorum.voters_online, following), max(quorum.voters, size)
-    is_complete, may_lack_spare = working >= seats, quorum.voters_online <= quorum.quorum
-    return joined(
-        WriteEffect.STILL_WORK if is_complete else still_work_with(working, seats),
-        "The failure tolerance may be 0." if quorum.voters_unknown and may_lack_spare else "",
-    )
 
 
 def unknown_because(lacking: str) -> str:

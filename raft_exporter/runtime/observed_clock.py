@@ -30,6 +30,10 @@ class ObservedClock:
         """Return whether more than ``limit`` seconds have passed since the last tick."""
         return real - self._ticked_at > self.limit
 
+    def left_out(self, real: float) -> float:
+        """Return the seconds since the last tick that the clock does not count."""
+        return max(real - self._ticked_at - self.limit, 0.0)
+
     def tick(self, real: float) -> float:
         """Advance the clock to the monotonic time ``real``, and return its reading, which excludes pauses."""
         self._observed = self.read(real)

@@ -18,13 +18,13 @@ from msgspec import Struct
 from msgspec.json import Decoder
 
 from raft_exporter.cluster.history import StoredHistory
+from raft_exporter.cluster.observation_log import StoredLog
 from raft_exporter.cluster.override import FORCED, Override
 from raft_exporter.cluster.roster import StoredRoster
 from raft_exporter.cluster.saved_state import Memory, RememberedMember
 from raft_exporter.cluster.volume import DataPlace
 from raft_exporter.config.schema import StoreConfig
 from raft_exporter.health.history.write_periods import WritePeriod
-from raft_exporter.health.problems.earlier_starts import StoredProblems
 from raft_exporter.runtime.errors import StoreError, UnusableDatabaseError, system_reason
 from raft_exporter.storage.events import Entry, LastRun, LastState
 
@@ -51,7 +51,7 @@ COMMIT;
 """
 
 _VALUES: Final = "CREATE TABLE IF NOT EXISTS {} (value TEXT NOT NULL)"
-"""The statement that creates the tables of write periods, expected voters (roster), history and problems.
+"""The statement that creates the tables of write periods, expected voters (roster), history and the log.
 
 A stored database of schema version 2 can lack these tables.
 """
@@ -82,7 +82,7 @@ _ENTRY: Final = Decoder(Entry)
 _PERIOD: Final = Decoder(WritePeriod)
 _SEATS: Final = Decoder(StoredRoster)
 _HISTORY: Final = Decoder(StoredHistory)
-_PROBLEMS: Final = Decoder(StoredProblems)
+_LOG: Final = Decoder(StoredLog)
 _PLACE: Final = Decoder(DataPlace)
 
 
@@ -100,7 +100,7 @@ class Stored(Struct, frozen=True):
     measured_writes: tuple[WritePeriod, ...] = ()
     roster: StoredRoster | None = None
     history: StoredHistory | None = None
-    problems: StoredProblems | None = None
+    observations: StoredLog | None = None
     volume: DataPlace | None = None
 
     @property
@@ -157,7 +157,7 @@ def _load(connection: sqlite3.Connection, events: int) -> tuple[Stored, int]:
     )
     rosters, bad_rosters = _values(connection, _SEATS, "roster") if "roster" in tables else ([], 0)
     histories, bad_histories = _values(connection, _HISTORY, "history") if "history" in tables else ([], 0)
-    problems, bad_problems = _values(connection, _PROBLEMS, "problems") if "problems" in tables else ([], 0)
+    logs, bad_logs = _values(connection, _LOG, "observations") if "observations" in tables else ([], 0)
     places, bad_places = _values(connection, _PLACE, "volume") if "volume" in tables else ([], 0)
     valid = tuple(each for each in overrides if each.cleared or each.state in FORCED)
     stored = Stored(
@@ -169,11 +169,11 @@ def _load(connection: sqlite3.Connection, events: int) -> tuple[Stored, int]:
         measured_writes=tuple(measured),
         roster=next((each for each in rosters if _is_current(each, members)), None),
         history=next(iter(histories), None),
-        problems=next(iter(problems), None),
+        observations=next(iter(logs), None),
         volume=next(iter(places), None),
     )
     bad = bad_members + bad_overrides + bad_entries + bad_writes + bad_measured + bad_rosters + bad_histories
-    return stored, bad + bad_problems + bad_places + len(overrides) - len(valid)
+    return stored, bad + bad_logs + bad_places + len(overrides) - len(valid)
 
 
 def _is_current(roster: StoredRoster, members: Sequence[RememberedMember]) -> bool:
@@ -231,8 +231,8 @@ def write(path: Path, stored: Stored, limits: StoreConfig, now: float = math.inf
         _replace(connection, "roster", [stored.roster] if stored.roster else [])
         if stored.history is not None:
             _replace(connection, "history", [stored.history])
-        if stored.problems is not None:
-            _replace(connection, "problems", [stored.problems])
+        if stored.observations is not None:
+            _replace(connection, "observations", [stored.observations])
         if stored.volume is not None:
             _replace(connection, "volume", [stored.volume])
         if not stored.events:
@@ -250,10 +250,10 @@ def write(path: Path, stored: Stored, limits: StoreConfig, now: float = math.inf
         ).rowcount
 
 
-def write_progress(path: Path, period: WritePeriod | None, history: StoredHistory | None) -> None:
-    """Replace the last stored period of working or blocked writes, and the record of what was committed.
+def write_progress(path: Path, period: WritePeriod | None, stored: Stored) -> None:
+    """Replace the last stored period of working or blocked writes, the record of the data, and the log.
 
-    This is cheap: it changes one database page for each.
+    This is cheap: it usually changes one database page for each.
     """
     with _opened(path) as connection, connection:
         connection.execute("BEGIN IMMEDIATE")
@@ -261,8 +261,10 @@ def write_progress(path: Path, period: WritePeriod | None, history: StoredHistor
             connection.execute(
                 "UPDATE writes SET value = ? WHERE rowid = (SELECT max(rowid) FROM writes)", (_json(period),)
             )
-        if history is not None:
-            connection.execute("UPDATE history SET value = ?", (_json(history),))
+        if stored.history is not None:
+            connection.execute("UPDATE history SET value = ?", (_json(stored.history),))
+        if stored.observations is not None:
+            _replace(connection, "observations", [stored.observations])
 
 
 def move_aside(path: Path, wall: float) -> Path:

@@ -48,15 +48,18 @@ _CLOSE_TIMEOUT: Final = 0.8
 
 
 class _Progress(NamedTuple):
-    """What changes without an event: the last period of working or blocked writes, and the mark."""
+    """What changes without an event: the last period of working or blocked writes, the mark, and the log."""
 
     period: WritePeriod | None = None
     mark: int | None = None
+    changes: tuple[float, ...] = ()
 
     @classmethod
     def of(cls, stored: Stored) -> Self:
         period = stored.writes[-1] if stored.writes else None
-        return cls(period, stored.history.mark if stored.history else None)
+        streams = stored.observations.log.streams if stored.observations else ()
+        changes = tuple(change.at for stream in streams for change in stream.changes[-1:])
+        return cls(period, stored.history.mark if stored.history else None, changes)
 
     @property
     def period_start(self) -> float | None:
@@ -157,7 +160,7 @@ class Store:
                 return
 
     async def _save_progress(self, path: Path) -> bool:
-        """Store the end of the current write period and the mark, if one of them has changed.
+        """Store the end of the current write period, the mark and the log, if one of them has changed.
 
         Return False if this small update is not enough, because a new period has begun or the update has
         failed. The caller then does a full write of the database.
@@ -168,7 +171,7 @@ class Store:
             current = self._current()
             progress = _Progress.of(current)
             if progress != self._written and progress.period_start == self._written.period_start:
-                await asyncio.to_thread(database.write_progress, path, progress.period, current.history)
+                await asyncio.to_thread(database.write_progress, path, progress.period, current)
                 self._written = progress
         except Exception:  # the caller then writes everything, which reports the error
             return False

@@ -21,19 +21,19 @@ from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import NEVER, Reason, State
 from raft_exporter.config.schema import DEFAULT_LISTEN
 from raft_exporter.health.advice.restart import restart_advice
-from raft_exporter.health.alerts.held_stops import HeldStops
-from raft_exporter.health.alerts.notifications import about_writes, suspected_outage
-from raft_exporter.health.alerts.remote import reaches_only_api
-from raft_exporter.health.alerts.status import OK, headline
 from raft_exporter.health.checks import past_summary
 from raft_exporter.health.checks.check import Need, Severity
 from raft_exporter.health.pipeline import HealthChecks
 from raft_exporter.health.problems.consequences import is_form, main_problem
 from raft_exporter.health.problems.folds import folds_of, repetitions
 from raft_exporter.health.problems.problem import OpenedAlert, Phase, Problem
+from raft_exporter.health.texts.held_stops import HeldStops, held_stops_of
+from raft_exporter.health.texts.remote import reaches_only_api
+from raft_exporter.health.texts.wording import state_of_writes
+from raft_exporter.health.verdict.failure_tolerance import Quorum
+from raft_exporter.health.verdict.standing import UNLISTED, Standing
+from raft_exporter.health.verdict.status import OK, headline
 from raft_exporter.health.verdict.verdict import QUORUM_IS_LOST, Verdict
-from raft_exporter.health.voters.failure_tolerance import Quorum
-from raft_exporter.health.voters.standing import UNLISTED, Standing
 from raft_exporter.views.discovery import RUNBOOK_PATH
 from raft_exporter.views.failed_writes import FailedWrites, failed_writes
 from raft_exporter.views.recent_writes import RecentWrites
@@ -423,7 +423,7 @@ def cluster_view(
     ``now`` is the time of the sidecar's monotonic clock, and ``wall`` the same moment as a Unix time.
     """
     names, checks = dict(state.names()), health or HealthChecks()
-    verdict, signs = checks.verdict(state, now), checks.signs(state, now)
+    verdict = checks.verdict(state, now)
     mutes = {
         mute.override.peer: OverrideView(
             IGNORE, mute.override.reason, mute.author, mute.until - now, mute.override.until_online
@@ -441,7 +441,7 @@ def cluster_view(
             muted_by=mutes.get(peer),
             reserved=peer in refusals and not refusals[peer],
             restart_refusal=refusals.get(peer, ""),
-            empty=(peer, Sign.NOT_JOINED) in signs,
+            empty=(peer, Sign.NOT_JOINED) in verdict.inputs.signs,
         )
         for peer, name in sorted(names.items(), key=itemgetter(1))
     )
@@ -478,11 +478,11 @@ def _with_standing(member: MemberView, state: ClusterState, verdict: Verdict) ->
 
     The sidecars agree on the member's role, whether the cluster can rely on it, and what happens if it fails.
     """
-    voter, role, leader = verdict.voters.get(member.id), member.role, verdict.shown_leader
+    voter, role, leader = verdict.voters.get(member.id), member.role, verdict.leader
     if not member.own and leader is not None:
         is_away = member.judged_state is State.OFFLINE and not (voter and voter.takes_part)
         role = Role.UNKNOWN if is_away else Role.LEADER if member.id == leader else Role.FOLLOWER
-    if_it_fails = verdict.if_it_fails(state, member.id)
+    if_it_fails = verdict.if_it_fails(member.id)
     return replace(
         member,
         role=role,
@@ -490,26 +490,24 @@ def _with_standing(member: MemberView, state: ClusterState, verdict: Verdict) ->
         needed_for_quorum=if_it_fails == QUORUM_IS_LOST,
         standing=None if voter is None else voter.standing,
         cause="" if voter is None else voter.why,
-        process_runs=verdict.vote.process_runs(member.id),
+        process_runs=verdict.reports.process_runs(member.id),
     )
 
 
 def _health_view(
     state: ClusterState, health: HealthChecks, verdict: Verdict, now: float, runbook: str
 ) -> HealthView:
-    notices = health.notices(state, verdict, now)
-    status = health.status(state, verdict, notices, now)
-    current, missing, fired = (*notices.problems, *notices.pending), verdict.missing, health.ledger.fired
+    status = health.status(verdict)
+    current, missing = (*verdict.problems, *verdict.pending), verdict.missing
     keys = [problem.key for problem in current]
     incidents = {key: main_problem(key, keys, missing) for key in keys}
-    folds = folds_of(current, incidents, is_blocked=verdict.writes.work is False)
+    folds = folds_of(current, incidents, is_blocked=verdict.writes is False)
     repeated = repetitions(current, incidents, folds)
 
     def view(problem: Problem) -> CheckView:
-        check, whole, since = problem.check, problem.part_of, max(now - health.start_of(problem), 0.0)
-        recorded = fired.get(problem.key, problem)
+        check, whole, since = problem.check, problem.part_of, max(now - problem.since, 0.0)
+        recorded = health.episodes.open.get(problem.key, problem)
         alerted = recorded.alerted_for(now)
-        observed_for = max(now - health.observed_start_of(problem), 0.0)
         return CheckView(
             check=check.name,
             severity=check.severity,
@@ -519,7 +517,7 @@ def _health_view(
             since_seconds=since,
             muted=problem.muted,
             runbook_url=f"{runbook}#{check.alert.lower()}",
-            active_in_seconds=max(problem.raise_after - observed_for, 0.0),
+            active_in_seconds=problem.active_in,
             effect=problem.effect,
             part_of=whole[0] if whole else "",
             incident=" ".join(incidents.get(problem.key, ())).strip(),
@@ -535,25 +533,23 @@ def _health_view(
             repeats_cause=problem.key in repeated,
         )
 
-    may_still_fail = verdict.writes.work is False or health.writes.unproven.is_lacking
     ending = (
         replace(
-            view(problem),
-            summary=past_summary(
-                problem.check.name,
-                state.name_of(problem.peer) if problem.peer in state.members else problem.name,
-            ),
-            ends_in_seconds=health.exported.series[problem.key].ends_at
-            + problem.check.delivery.keep_firing
-            - now,
+            view(series.problem),
+            summary=past_summary(series.problem.check.name, series.problem.name),
+            ends_in_seconds=max(series.held_until + series.problem.check.delivery.keep_firing - now, 0.0),
             incident="",
             title="",
             text="",
             notifies_in_seconds=0.0,
         )
-        for problem in health.ending()
+        for series in health.series.values()
+        if series.has_ended
+        and series.resolution
+        and not series.is_suspicion
+        and series.problem.key not in keys
         # While writes still fail, or may, do not show an earlier problem of the same outage as solved.
-        if not (may_still_fail and problem.check.affects_writes)
+        if verdict.writes and series.problem.peer not in verdict.moment.faults
     )
     blind = (
         BlindSpot(
@@ -562,31 +558,30 @@ def _health_view(
             setting_for(need, state, health.sidecar.advice),
             tuple(check.name for check in checks),
         )
-        for need, checks in health.missing_sources.items()
+        for need, checks in health.missing_sources(verdict).items()
     )
     only_api = reaches_only_api(state, now, is_remote=health.sidecar.is_remote)
-    suspects = verdict.alone and not only_api
-    suspected = suspected_outage(state, health.sidecar, notices, verdict.writes) if suspects else None
+    suspected = None if only_api else verdict.suspected
     return HealthView(
         status=status.word,
         effect=status.effect,
-        headline=headline(status.word, notices.problems, notices.pending),
-        checks=tuple(map(view, notices.problems)),
+        headline=headline(status.word, verdict.problems, verdict.pending),
+        checks=tuple(map(view, verdict.problems)),
         unknown=status.doubt.text,
-        confirming=tuple(map(view, notices.pending)),
+        confirming=tuple(map(view, verdict.pending)),
         ending=tuple(ending),
-        writes=verdict.writes.work,
+        writes=verdict.writes,
         blind=tuple(blind),
         unknown_check=status.doubt.check,
-        leader=verdict.shown_leader,
-        has_leader=True if verdict.shown_leader else verdict.has_leader,
+        leader=verdict.leader,
+        has_leader=verdict.has_leader,
         alone=verdict.alone,
         suspected=view(_with_contacts(suspected, state, now)) if suspected else None,
-        failed_writes=failed_writes(state, health, verdict),
-        write_latency_seconds=verdict.writes.latency,
-        writes_text=str(about_writes(verdict, state.roster.size)),
+        failed_writes=failed_writes(verdict),
+        write_latency_seconds=verdict.latency,
+        writes_text=str(state_of_writes(verdict.moment)),
         reaches_only_api=only_api,
-        held_stops=notices.held_stops,
+        held_stops=held_stops_of(state, now, health.sidecar.unix_time),
     )
 
 

@@ -5,7 +5,7 @@ Terminals and dashboards use them, and ``page.css`` has the same ones.
 
 from typing import Final
 
-from raft_exporter.health.alerts.effect import Effect
+from raft_exporter.health.verdict.effect import Effect
 
 EFFECT_COLOURS: Final[dict[str, str]] = {
     Effect.WRITES_BLOCKED: "#B91414",

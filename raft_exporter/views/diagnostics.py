@@ -20,7 +20,6 @@ from raft_exporter.cluster.thresholds import Thresholds
 from raft_exporter.config.durations import format_duration
 from raft_exporter.config.profiles import profile_of
 from raft_exporter.config.programs import PROGRAMS
-from raft_exporter.health.alerts.remote import MOVE_SIDECAR, ONLY_API, reaches_only_api
 from raft_exporter.health.checks.causes import of_failure
 from raft_exporter.health.checks.check import HealthCheck, Need, Severity, Subject
 from raft_exporter.health.checks.leader import LEADER_STALLED
@@ -39,8 +38,9 @@ from raft_exporter.health.inputs.durations import expiry
 from raft_exporter.health.inputs.limits import DEFAULT_LIMITS, Limits
 from raft_exporter.health.inputs.sidecar_status import CLOCK_DIFFERENCE
 from raft_exporter.health.inputs.signs import MEANINGS, Failure
+from raft_exporter.health.moment.link_diagnosis import LinkDiagnosis
 from raft_exporter.health.problems.problem import Problem
-from raft_exporter.health.voters.link_diagnosis import LinkDiagnosis
+from raft_exporter.health.texts.remote import MOVE_SIDECAR, ONLY_API, reaches_only_api
 from raft_exporter.runtime.text import one_line
 from raft_exporter.sources.node_api.adapter import NO_SETTING, OptionalHint
 from raft_exporter.sources.node_api.registry import NAMES, SYSTEMS, class_of

@@ -6,13 +6,15 @@ Those bundles have no history of the writes, so the incident report has only the
 from collections.abc import Mapping, Sequence
 from typing import Final
 
-from raft_exporter.health.checks import ABOUT_WRITES, CHECKS
+from raft_exporter.health.checks import ABOUT_WRITES
+from raft_exporter.health.checks.leader import APPLY_STALLED, LEADER_UNRESPONSIVE
+from raft_exporter.health.checks.members import COMMIT_STALLED
 from raft_exporter.health.history.write_periods import Span, union
-from raft_exporter.health.verdict.vote import is_most
 from raft_exporter.views.api_responses import Event
 from raft_exporter.views.periods import Period
 
-_ONE_SIDECAR: Final = {check.name for check in CHECKS if check.needs_one_sidecar}
+_ONE_SIDECAR: Final = {LEADER_UNRESPONSIVE.name, APPLY_STALLED.name, COMMIT_STALLED.name}
+"""The outages that only the leader's sidecar has in stored events that lack ``blocks_writes``."""
 
 
 def blocked(events: Mapping[str, Sequence[Event]], periods: Mapping[str, Sequence[Period]]) -> list[Span]:
@@ -37,7 +39,7 @@ def blocked(events: Mapping[str, Sequence[Event]], periods: Mapping[str, Sequenc
     count, began = 0, None
     for at, change in sorted(changes):
         count += change
-        if is_most(count, len(events)):
+        if 2 * count > len(events):
             began = at if began is None else began
         elif began is not None:
             certain.append((began, at))

@@ -11,10 +11,11 @@ from raft_exporter.cluster.evidence import ObservationKind, Role, Suffrage, Time
 from raft_exporter.cluster.histogram import BOUNDS
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.config.reloader import Reloads
-from raft_exporter.health.alerts.effect import EFFECT_NUMBERS
 from raft_exporter.health.checks import CHECKS
 from raft_exporter.health.checks.check import Subject
+from raft_exporter.health.moment.writes import Work
 from raft_exporter.health.pipeline import HealthChecks
+from raft_exporter.health.verdict.effect import EFFECT_NUMBERS
 from raft_exporter.health.verdict.verdict import Verdict
 from raft_exporter.runtime.internal_errors import INTERNAL_ERRORS
 from raft_exporter.runtime.logs import OUTPUT
@@ -118,11 +119,11 @@ class Exposition:
         node = node_view(self._state, now)
         yield from self._node(node, now)
         sparse = _WHILE_ACTIVE_IF_SMALL if small else _WHILE_ACTIVE
-        verdict = self._health.recent_verdict(self._state, now)
+        verdict = self._health.verdict(self._state, now)
         yield from self._verdict_metrics.collect(verdict, node.term, url, now)
         cluster = self._cluster(verdict, now, small)
         members = self._member_metrics.collect(verdict, now, self._wall(), small=small)
-        for metric, samples in chain(cluster, self._writes(small), members):
+        for metric, samples in chain(cluster, self._writes(verdict, small), members):
             yield metric, self._with_ended(metric, samples, now) if metric.name in sparse else samples
         yield from self._exporter()
         yield _internal_errors(url)
@@ -195,33 +196,34 @@ class Exposition:
             metrics.CLUSTER_MEMBERS,
             [((suffrage,), suffrages.count(suffrage) if suffrages else None) for suffrage in Suffrage],
         )
-        quorum, writes = verdict.suspected_quorum, verdict.writes
+        quorum = verdict.suspected_quorum
         yield metrics.CLUSTER_QUORUM, _one(quorum.quorum if quorum else None)
         online = quorum.voters_online if quorum and not quorum.voters_unknown else None
         yield metrics.CLUSTER_VOTERS_ONLINE, _one(online)
         yield metrics.CLUSTER_FAILURE_TOLERANCE, _one(quorum.failure_tolerance if quorum else None)
         yield metrics.CONFIGURATION_INDEX, _one(state.configuration.index if state.configuration else None)
-        problems = self._health.unmuted(state)
+        problems = (problem for problem in verdict.active if not problem.muted)
         active = {
-            (problem.check.name, problem.peer): self._wall() - (now - self._health.start_of(problem))
-            for problem in problems
+            (problem.check.name, problem.peer): self._wall() - (now - problem.since) for problem in problems
         }
         own, ones = state.node.id or "", dict.fromkeys(sorted(active), 1)
         zeros = {} if small else _inactive_checks(own, tuple(state.members))
         yield metrics.HEALTH_CHECK, (zeros | ones).items()
         yield metrics.HEALTH_CHECK_SINCE, sorted(active.items())
-        yield metrics.WRITES, _one(False if writes.are_suspected_blocked else writes.work)
+        yield metrics.WRITES, _one(False if verdict.suspects_outage else verdict.writes)
         yield metrics.EFFECT, _one(EFFECT_NUMBERS.get(self._health.effect))
 
-        blind = {check.name for checks in self._health.missing_sources.values() for check in checks}
+        blind = {check.name for checks in self._health.missing_sources(verdict).values() for check in checks}
         yield metrics.BLIND_CHECK, [((name,), 1) for name in sorted(blind)]
 
-    def _writes(self, small: bool) -> Iterator[Family]:
+    def _writes(self, verdict: Verdict, small: bool) -> Iterator[Family]:
         probe, bounds = self._write_probe(), _FEW_WRITE_BOUNDS if small else BOUNDS
         yield metrics.WRITE_PROBES, [((result,), n) for result, n in probe.totals.items()] if probe else []
         yield metrics.WRITE_PROBE_DURATION, [((), Buckets(probe.durations, bounds))] if probe else []
-        record = self._health.writes
-        yield metrics.WRITES_BLOCKED, _one(round(record.blocked_seconds, 1)) if record.is_measuring else []
+        is_measured = bool(verdict.moment.probes) or (
+            probe is not None and verdict.moment.writes.work is Work.BLOCKED
+        )
+        yield metrics.WRITES_BLOCKED, _one(self._health.writes.blocked_seconds) if is_measured else []
 
     def _exporter(self) -> Iterator[Family]:
         inputs = self._state.inputs

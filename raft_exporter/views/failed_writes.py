@@ -6,9 +6,9 @@ the failed writes before the problems.
 
 from msgspec import Struct
 
-from raft_exporter.cluster.state import ClusterState
-from raft_exporter.health.alerts.isolation import own_name
-from raft_exporter.health.pipeline import HealthChecks
+from raft_exporter.cluster.observation import Probe
+from raft_exporter.health.outages import last_outage
+from raft_exporter.health.texts.isolation import own_name
 from raft_exporter.health.verdict.verdict import Verdict
 
 
@@ -23,7 +23,7 @@ class FailedWrites(Struct, frozen=True):
     since_seconds: float
 
 
-def failed_writes(state: ClusterState, health: HealthChecks, verdict: Verdict) -> FailedWrites | None:
+def failed_writes(verdict: Verdict) -> FailedWrites | None:
     """Return since when the write probes fail, and through which servers. None if they prove no failure.
 
     The probes prove a failure in two cases:
@@ -31,12 +31,12 @@ def failed_writes(state: ClusterState, health: HealthChecks, verdict: Verdict) -
     - They fail through most servers.
     - They fail through this server, and too few other sidecars report to confirm or refute an outage.
     """
-    own, probes, now = health.sidecar.write_probe, verdict.writes.probes, verdict.vote.now
-    if probes.failing_since is not None:
-        # The record knows the start better than the probes. On a host that has just returned, for example,
-        # they began later than the outage.
-        outage = health.writes.outages.present
-        return FailedWrites("most servers", now - (outage.start if outage else probes.failing_since))
-    if own and own.has_failed and (verdict.alone or probes.suspected_since is not None):
-        return FailedWrites(own_name(state), own.lasted)
+    own, witnesses = verdict.inputs.sidecar.write_probe, verdict.moment.witnesses
+    failing = [peer for peer, seen in witnesses.seen.items() if seen.probe in {Probe.FAILS, Probe.LATE}]
+    if failing and verdict.writes is False:
+        return FailedWrites(
+            "most servers", verdict.inputs.now - verdict.writer.observed(last_outage(verdict.past).start)
+        )
+    if own and own.has_failed and verdict.suspected:
+        return FailedWrites(own_name(verdict.inputs.state), own.lasted)
     return None

@@ -78,7 +78,7 @@ class MemberMetrics:
         leader = self._state.node.id if self._state.role(now) is Role.LEADER else None
         return {
             leader,
-            *(problem.peer for problem in (*self._health.ledger.fired.values(), *self._health.active)),
+            *(problem.peer for problem in self._health.episodes.open.values()),
         }
 
     def _led_lately(self, now: float) -> bool:

@@ -9,9 +9,8 @@ from typing import Final
 
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import NEVER
+from raft_exporter.health.alerts.open_alerts import Labels
 from raft_exporter.health.alerts.series import LABEL_LENGTH, AlertSeries
-from raft_exporter.health.checks.check import Key
-from raft_exporter.health.problems.problem import Problem
 from raft_exporter.views.text_format import Sample
 
 LOOKBACK: Final = 300.0
@@ -38,9 +37,9 @@ class SteadyTexts:
 
     def __init__(self, state: ClusterState) -> None:
         self._state = state
-        self._shown: dict[tuple[Key, str], tuple[str, float]] = {}
+        self._shown: dict[tuple[Labels, str], tuple[str, float]] = {}
 
-    def of(self, texts: dict[Key, str], now: float) -> dict[Key, str]:
+    def of(self, texts: dict[Labels, str], now: float) -> dict[Labels, str]:
         """Return the problems' ``texts``, shortened to fit into label values.
 
         If only the numbers in a text change, such as "2 GiB" to "3 GiB", the earlier text is returned until
@@ -78,18 +77,18 @@ class EndedSeries:
         return [(labels, values.get(labels, 0)) for labels in dict.fromkeys([*values, *self._active_at])]
 
 
-def missing_label(problem: Problem) -> str:
+def missing_label(series: AlertSeries) -> str:
     """Return the value of the label that lists the ids of the missing voters.
 
     Alertmanager identifies an alert by its labels. So if n3 is missing instead of n2, that is a new alert,
     and a new notification is sent.
     """
-    return short(",".join(problem.missing_ids))
+    return short(",".join(series.missing))
 
 
 def worsened_label(series: AlertSeries) -> str:
     """Return the value of the label that tells a page from the earlier one, whose effect was milder."""
-    return "true" if series.told.worsened else ""
+    return "true" if series.worsened else ""
 
 
 def short(text: str) -> str:

@@ -5,7 +5,7 @@ from typing import Final
 from msgspec import Struct
 
 from raft_exporter.health.history.write_periods import impact, union, without
-from raft_exporter.health.history.write_record import WriteRecord
+from raft_exporter.health.outages import WriteRecord
 
 _HOUR: Final = 3600.0
 

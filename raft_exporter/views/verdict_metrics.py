@@ -11,20 +11,21 @@ from typing import Final
 from raft_exporter.cluster.evidence import Role
 from raft_exporter.cluster.history import ANNOUNCED_FOR
 from raft_exporter.cluster.state import ClusterState
-from raft_exporter.health.alerts.series import LABEL_LENGTH
-from raft_exporter.health.alerts.weight import OUTVOTED
+from raft_exporter.health.alerts.series import LABEL_LENGTH, repair_of
 from raft_exporter.health.alerts.witness import Witness
 from raft_exporter.health.checks import BY_NAME
 from raft_exporter.health.checks.check import HealthCheck, Severity, Subject, is_never_initialized
-from raft_exporter.health.checks.members import PEER_FLAPPING, PEER_OFFLINE, PEER_STALLED, REPLICATION_STALLED
+from raft_exporter.health.moment.faults import Kind
+from raft_exporter.health.past import SETTLED, Topic
 from raft_exporter.health.pipeline import HealthChecks
+from raft_exporter.health.problems.of_members import restart_left
 from raft_exporter.health.verdict.verdict import Verdict
 from raft_exporter.views import metrics
 from raft_exporter.views.problem_labels import EndedSeries, SteadyTexts, missing_label, short, worsened_label
 from raft_exporter.views.text_format import Family, Sample
 
-_MAY_SILENCE_SIDECAR: Final = {PEER_OFFLINE, PEER_STALLED, PEER_FLAPPING, REPLICATION_STALLED}
-"""The checks about a member whose fault can also stop its sidecar, as when the whole host is down."""
+_RESTARTS: Final = {Kind.RECOVERING, Kind.CATCHING_UP, Kind.CRASHES}
+
 _WATCHED, _MUTED, _AWAY = 1, 0, -1
 """The values of ``raft_cluster_peer``."""
 _EXPORTED_IDS: Final = 4
@@ -43,14 +44,15 @@ class VerdictMetrics:
 
     def collect(self, verdict: Verdict, term: int | None, url: str, now: float) -> Iterator[Family]:
         """Yield the metrics. ``term`` is the node's term, and ``url`` the address that the scraper used."""
-        state, witness = self._state, self._health.witness(self._state, verdict)
+        state, witness = self._state, self._health.witness(self._state)
         own, names = state.node.id or "", state.names()
         introduced = self._health.sidecar.introduction
         node = (own, short(names.get(own, own))) if own else (introduced.id, short(introduced.name))
         members = {} if witness is Witness.NO_MEMBER else state.members
         present = [peer for peer, member in members.items() if not member.removed]
-        waiting = self._health.absences.waiting(now)
-        values = dict.fromkeys(present if witness is Witness.ALONE else self._away(now), _AWAY)
+        left = {peer: restart_left(peer, verdict.moment, verdict.past) for peer in state.expected}
+        waiting = {peer: seconds for peer, seconds in left.items() if seconds > 0}
+        values = dict.fromkeys(present if witness is Witness.ALONE else _away(verdict), _AWAY)
         values |= dict.fromkeys(state.muted(now), _MUTED)
         peers: list[Sample] = [
             ((peer, short(state.name_of(peer)), self._override(peer)), values.get(peer, _WATCHED))
@@ -62,7 +64,7 @@ class VerdictMetrics:
         # new series starts. Add the label before ``added_to`` looks for ended series, so that the series with
         # the old URL gets a final 0.
         link = self._better_url()
-        alerts = [((*labels, link), value) for labels, value in self._alerts(witness, now)]
+        alerts = [((*labels, link), value) for labels, value in self._alerts(now)]
         # An alert series that has ended is usually exported as 0 for a while, which means "solved". A sidecar
         # that can't judge the cluster does not know that, so it drops most such series without a 0. If it
         # still raises the alert of that check and member, the 0 only ends an old text.
@@ -81,7 +83,7 @@ class VerdictMetrics:
             metrics.WAIT,
             [((peer, short(state.name_of(peer))), round(left)) for peer, left in waiting.items()],
         )
-        repair = self._health.repairs.recent(now)
+        repair = repair_of(self._health.second)
         yield metrics.REPAIR, [((), int(repair))] if repair else []
         yield metrics.SHARE, [((), 1 / len(members) if present and state.knows_members else 0)]
         yield from self._data(now)
@@ -95,16 +97,6 @@ class VerdictMetrics:
         acceptance = history.recent_acceptance(now)
         until = acceptance.set_at + ANNOUNCED_FOR if acceptance and acceptance.announces else 0
         yield metrics.ACCEPTANCE, [((), round(until))] if acceptance else []
-
-    def _away(self, now: float) -> Iterator[str]:
-        """Yield the members whose silent sidecar needs no ticket of its own, because their server is away.
-
-        The server may be restarting, or has a problem that notifies. A sidecar that is alone can't tell, and
-        leaves that ticket to the others.
-        """
-        health = self._health
-        yield from (*health.absences.waiting(now), *health.absences.returned)
-        yield from (each.peer for each in health.ledger.open.values() if each.check in _MAY_SILENCE_SIDECAR)
 
     def _may_end_alone(self, check: HealthCheck) -> bool:
         """Return whether a sidecar that can't judge the cluster may export a 0 ("solved") for this check.
@@ -135,24 +127,17 @@ class VerdictMetrics:
             is_alone = bool(cluster_id and self._health.sidecar.refused_token)
         return [((short(cluster_id or state.node.id or ""),), state.roster.size or 1)] if is_alone else []
 
-    def _alerts(self, witness: Witness, now: float) -> Iterator[tuple[tuple[str, ...], float]]:
-        """Yield the samples of ``raft_cluster_alert``, without the label that has the sidecar's URL.
-
-        The alerts come first, and then this sidecar's problems that the other sidecars do not confirm.
-        """
-        exported = self._health.exported.series
+    def _alerts(self, now: float) -> Iterator[tuple[tuple[str, ...], float]]:
+        """Yield the samples of ``raft_cluster_alert``, without the label that has the sidecar's URL."""
+        exported = self._health.series
         titles = self._titles.of({key: series.problem.title for key, series in exported.items()}, now)
         texts = self._texts.of({key: series.problem.text for key, series in exported.items()}, now)
         resolutions = self._resolutions.of({key: each.resolution for key, each in exported.items()}, now)
         for key, series in exported.items():
             problem = series.problem
             words = titles[key], texts[key], *_in_two_labels(problem.step), resolutions[key]
-            incident = missing_label(problem), worsened_label(series)
-            about = _about(problem.check, problem.peer_label, short(problem.name))
-            yield (*about, *words, *incident), series.weight.value
-        for problem in self._health.outvoted(now) if witness >= Witness.FEW_REPORTS else ():
-            name = short(problem.peer and self._state.name_of(problem.peer))
-            yield (*_about(problem.check, problem.peer, name), "", "", "", "", "", "", ""), OUTVOTED
+            about = _about(problem.check, problem.peer, short(problem.name))
+            yield (*about, *words, missing_label(series), worsened_label(series)), series.weight.value
 
     def _override(self, peer: str) -> str:
         override = self._state.overrides.get(peer)
@@ -168,3 +153,15 @@ def _in_two_labels(step: str) -> tuple[str, str]:
 
 def _about(check: HealthCheck, peer: str, name: str) -> tuple[str, ...]:
     return check.name, peer, name, check.severity, check.alert.lower()
+
+
+def _away(verdict: Verdict) -> Iterator[str]:
+    """Yield the members whose silent sidecar needs no ticket of its own, because their server is away.
+
+    The server may be restarting, has just returned, or has a problem that notifies. A sidecar that is alone
+    can't tell, and leaves that ticket to the others.
+    """
+    yield from (
+        peer for peer, fault in verdict.moment.faults.items() if fault.is_lost or fault.kind in _RESTARTS
+    )
+    yield from (peer for peer in verdict.moment.sights if verdict.past.of(Topic.STOPPED, peer).calm < SETTLED)

@@ -14,11 +14,11 @@ _LATELY: Final = 10.0
 
 def write_load(state: ClusterState, health: HealthChecks, busiest: Requests, now: float) -> WriteLoad | None:
     """Return the load, or None if writes are quick or no member leads. ``busiest`` is of this server."""
-    verdict, entries = health.verdict(state, now), health.entries
+    verdict, entries = health.verdict(state, now), health.trends.entries
     # Without the write probe, only the leader's sidecar measures writes. The others know its ticket.
     has_ticket = any(problem.check is COMMIT_SLOW for problem in verdict.problems)
-    is_slow = now - entries.struggled_at < _LATELY or (has_ticket and not verdict.writes.probes.can_tell)
-    if verdict.leader is None or not (is_slow or verdict.writes.work is False):
+    is_slow = now - entries.struggled_at < _LATELY or (has_ticket and not verdict.moment.probes)
+    if verdict.leader is None or not (is_slow or verdict.writes is False):
         return None
     request = busiest if verdict.leader == state.node.id else Requests()
     return WriteLoad(entries.present, entries.usual, request.kind, request.per_second)

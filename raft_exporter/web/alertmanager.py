@@ -23,11 +23,10 @@ from urllib.parse import urlencode
 
 import aiohttp
 
-from raft_exporter.cluster.state import ClusterState
 from raft_exporter.config.alert_labels import dashboard_link
 from raft_exporter.config.schema import AlertmanagerConfig, TlsConfig
-from raft_exporter.health.alerts.open_alerts import OpenAlerts
-from raft_exporter.health.alerts.series import AlertSeries, is_sent_directly
+from raft_exporter.health.alerts.series import AlertSeries, sent_directly
+from raft_exporter.health.pipeline import HealthChecks
 from raft_exporter.runtime.errors import RaftExporterError, StartError, system_reason
 from raft_exporter.runtime.internal_errors import INTERNAL_ERRORS
 from raft_exporter.runtime.logs import event
@@ -98,11 +97,9 @@ class Origin(NamedTuple):
         return {name: url for name, url in links.items() if url}
 
 
-def alerts_of(
-    exported: OpenAlerts, state: ClusterState, origin: Origin, now: float, wall: float
-) -> list[dict[str, Any]]:
+def alerts_of(health: HealthChecks, origin: Origin, now: float, wall: float) -> list[dict[str, Any]]:
     """Return this sidecar's alerts at the time ``now``, in the format of Alertmanager's API."""
-    own = (series for series in exported.series.values() if is_sent_directly(series, state))
+    own = sent_directly(health.series.values(), health.second)
     return [alert(series, origin, now, wall) for series in own]
 
 
@@ -117,18 +114,16 @@ def alert(series: AlertSeries, origin: Origin, now: float, wall: float) -> dict[
     labels = {
         "alertname": check.alert,
         "check": check.name,
-        "missing": missing_label(problem),
+        "missing": missing_label(series),
         "name": short(problem.name),
-        "peer": problem.peer_label,
+        "peer": problem.peer,
         "severity": check.severity,
         "worsened": worsened_label(series),
     }
     # An alert usually keeps firing for a while after its problem has ended (``held``). The alert of a mere
     # suspicion does not. The suspicion may be false, and its alert would then inhibit real alerts from
     # sidecars that do not know of it.
-    held = (
-        0.0 if series.is_of_lone_sidecar else max(series.held_until - now, 0.0) + check.delivery.keep_firing
-    )
+    held = 0.0 if series.is_suspicion else max(series.held_until - now, 0.0) + check.delivery.keep_firing
     left = held + MARGIN_SECONDS
     text, span = f"{problem.text} {problem.step}".strip(), (wall - (now - series.since), wall + left)
     return _alert(labels, problem.title, text, origin, span=span, resolution=series.resolution)

@@ -20,6 +20,7 @@ from raft_exporter.health.history.write_periods import WritePeriod
 from raft_exporter.runtime.errors import NodeError, RaftExporterError, StoreError
 from raft_exporter.runtime.text import is_text, one_line, shown
 from raft_exporter.sources.sidecars import introductions
+from raft_exporter.sources.sidecars.report import WHOLE_LOG
 from raft_exporter.sources.sidecars.without_report import UNKNOWN_NODE, UnnamedNode
 from raft_exporter.storage import database
 from raft_exporter.storage.acceptances import AcceptanceService
@@ -65,7 +66,7 @@ class Parts(Struct, frozen=True, kw_only=True):
     overrides: OverrideService
     acceptances: AcceptanceService
     save: Callable[[], Awaitable[bool]]
-    report: Callable[[], Awaitable[bytes | None]]
+    report: Callable[[bool], Awaitable[bytes | None]]
     evidence: Callable[[], bytes]
     checkup: Callable[[], Checkup]
     restart_advice: Callable[[str], RestartAdvice]
@@ -184,7 +185,7 @@ class Handlers:
         return _json(groups)
 
     async def _report(self, request: web.Request) -> web.Response:
-        body = await self._parts.report()
+        body = await self._parts.report(WHOLE_LOG in request.query)
         if body is None:
             self._parts.introduce(request.headers.get(introductions.HEADER, ""))
             body = msgspec.json.encode(self._parts.unnamed_node())

@@ -7,7 +7,7 @@ import msgspec
 import pytest
 from msgspec.structs import replace
 
-from raft_exporter.health.alerts.held_stops import HeldStops
+from raft_exporter.health.texts.held_stops import HeldStops
 from raft_exporter.views.cluster_view import HealthView
 from raft_exporter.web.client import SidecarClient
 from tests.cli.commands import API, answer, failure, run

@@ -1,9 +1,6 @@
 """A cluster state that receives evidence over time, and functions that create evidence. H is one second."""
 
-from types import SimpleNamespace
-
 import pytest
-from msgspec.structs import asdict
 
 from raft_exporter.cluster.evidence import (
     Assessment,
@@ -16,7 +13,6 @@ from raft_exporter.cluster.evidence import (
     ProbeResult,
     Report,
     ReportedMember,
-    ReportedVoter,
     Role,
     Server,
 )
@@ -24,13 +20,11 @@ from raft_exporter.cluster.histogram import BOUNDS
 from raft_exporter.cluster.override import Override
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.thresholds import Thresholds
-from raft_exporter.health.alerts.notifications import worded
-from raft_exporter.health.alerts.series import is_sent_directly
+from raft_exporter.health.alerts.series import sent_directly
 from raft_exporter.health.inputs.sidecar_status import SidecarStatus
 from raft_exporter.health.inputs.templates import TemplateContext
 from raft_exporter.health.pipeline import HealthChecks
 from raft_exporter.health.problems.problem import Problem
-from raft_exporter.health.voters.standing import Standing
 from raft_exporter.views.cluster_view import cluster_view, member_view, node_view
 from raft_exporter.views.recovery import plan_of
 
@@ -101,36 +95,37 @@ class Story:
             self.health.update(self.table, self.now, self.sidecar)
             assert not self.health.errors
             assert all(self.summaries())
-            raised += [
-                (self.now, name_of(each)) for each in self.health.active if name_of(each) not in before
-            ]
+            raised += [(self.now, name_of(each)) for each in self.active if name_of(each) not in before]
         return raised
 
     def verdict(self):
-        """Return the facts of the verdict, together with its status and its finished problems."""
+        """Return the facts of the verdict, together with its status and its direct alerts."""
         verdict = self.health.verdict(self.table, self.now)
-        notices = self.health.notices(self.table, verdict, self.now)
-        status = self.health.status(self.table, verdict, notices, self.now)
-        direct = (each for each in self.health.exported.series.values() if is_sent_directly(each, self.table))
-        return SimpleNamespace(
-            **asdict(verdict)
-            | asdict(notices)
-            | {"writes": verdict.writes.work, "probes": verdict.writes.probes},
-            if_it_fails=verdict.if_it_fails,
-            notifications=tuple(each.problem for each in direct if not each.has_ended),
-            status=status.word,
-            unknown=status.doubt.text,
-        )
+        status = self.health.status(verdict)
+        direct = sent_directly(self.health.series.values(), self.health.second)
+        verdict.notifications = tuple(each.problem for each in direct if not each.has_ended)
+        verdict.status, verdict.unknown = status.word, status.doubt.text
+        return verdict
+
+    @property
+    def active(self):
+        """The problems that fire, including an outage that only this sidecar suspects."""
+        return self.health.verdict(self.table, self.now).active
+
+    @property
+    def series(self):
+        """The exported alerts, by their check and their member. Of two such, the newer one counts."""
+        return {each.problem.key: each for each in self.health.series.values()}
 
     def plan(self):
         return plan_of(cluster_view(self.table, self.now, 0.0, self.health))
 
     def names(self):
-        """Return the checks that are active at this sidecar, whatever the others report."""
-        return set(map(name_of, self.health.active))
+        """Return the checks that are active."""
+        return set(map(name_of, self.active))
 
     def summaries(self):
-        return [worded(problem, self.table, self.sidecar).summary for problem in self.health.active]
+        return [problem.summary for problem in self.active]
 
     def agreed(self):
         """Return the problems of the verdict."""
@@ -231,15 +226,14 @@ def report(reporter, *rows, **more):
     return Report(reporter=reporter, members=rows, **more)
 
 
-def gone(reporter, *checks):
+def gone(reporter):
     """The report of a sidecar whose own node refuses its probes."""
-    return report(reporter, row(reporter, refusals=3, refused_for=1.0), checks=checks)
+    return report(reporter, row(reporter, refusals=3, refused_for=1.0))
 
 
 def reaches(reporter, *peers, age=0.1):
-    """A report with recent contacts to these members, which all count as working voters."""
-    voters = tuple(ReportedVoter(peer, Standing.COUNTS, takes_part=True) for peer in peers)
-    return report(reporter, *(row(peer, raft=age) for peer in peers), assessment=Assessment(voters=voters))
+    """A report with recent contacts to these members."""
+    return report(reporter, *(row(peer, raft=age) for peer in peers))
 
 
 def cannot_reach(reporter, *peers, silence=5.0):
@@ -256,5 +250,5 @@ def agreed(check, peer="", name="", summary=""):
     """A problem of a verdict, with the usual texts of its check."""
     title, step = check.headline.format(member=name), check.step_for(None, TemplateContext([name]))
     return Problem(
-        check=check, peer=peer, name=name, title=title, summary=summary or check.summary, step=step, own=True
+        check=check, peer=peer, name=name, title=title, summary=summary or check.summary, step=step
     )

@@ -20,8 +20,8 @@ from raft_exporter.cluster.evidence import (
 from raft_exporter.cluster.leadership import leadership, role_of
 from raft_exporter.cluster.readings import leader_silence
 from raft_exporter.cluster.states import State
-from raft_exporter.health.voters.failure_tolerance import Quorum, quorum_of
-from raft_exporter.health.voters.voter_input import VoterInput
+from raft_exporter.health.observing.voter_input import VoterInput
+from raft_exporter.health.verdict.failure_tolerance import Quorum, quorum_of
 from raft_exporter.views.cluster_view import node_view
 from tests.cluster.story import N1, N2, N3, Story, examples, leading, probe, status, unanswered
 

@@ -2,7 +2,7 @@
 
 import re
 
-from raft_exporter.health.alerts.effect import EFFECT_NUMBERS, Effect
+from raft_exporter.health.verdict.effect import EFFECT_NUMBERS, Effect
 
 _FIRST_LINES = 3
 """The status, the effect, and the first problem."""

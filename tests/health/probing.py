@@ -8,7 +8,7 @@ def running(sidecars):
 
 
 def alerts(sidecars):
-    return {key for story in running(sidecars) for key in story.health.exported.series}
+    return {key for story in running(sidecars) for key in story.series}
 
 
 def raised(sidecars):

@@ -17,9 +17,8 @@ def sent(sidecars, seconds):
     found = set()
     for _ in range(seconds):
         for node in sidecars.run(1).stories.keys() - sidecars.stopped:
-            health = sidecars[node].health
-            found |= {key for key, series in health.exported.series.items() if series.weight.value >= 2}
-            found |= {key for key, problem in health.ledger.open.items() if problem.notifies}
+            found |= {key for key, series in sidecars[node].series.items() if series.weight.value >= 2}
+            found |= {each.key for each in sidecars[node].verdict().problems if each.notifies}
     return {" ".join(key).strip() for key in found}
 
 
@@ -39,5 +38,5 @@ def new_pod(seconds, **status):
 
 
 def alerts(story):
-    problems = (series.problem for series in story.health.exported.series.values())
-    return {(each.check.name, each.peer_label, each.name) for each in problems if not each.pages}
+    problems = (series.problem for series in story.series.values())
+    return {(each.check.name, each.peer, each.name) for each in problems if not each.pages}

@@ -91,11 +91,13 @@ class Sidecars:
             for node in running:
                 self[node].detect(*self._observed(node), *self.evidence[node], at=self.now)
             reports = {node: self._report(node) for node in running}
+            whole = {node: self._report(node, is_whole=True) for node in running if self._is_asked(node)}
             for node in running:
                 story = self[node]
                 for other in running:
                     if other != node and (node, other) not in self.deaf:
-                        story.take(fetched(other), reports[other])
+                        has_log = other in story.table.observations.complete
+                        story.take(fetched(other), (reports if has_log else reports | whole)[other])
                 self.events[node].append(story.health.update(story.table, self.now, story.sidecar))
                 self._end_maintenances(story)
         return self
@@ -110,8 +112,8 @@ class Sidecars:
         if store:
             new.table.restore(old.table.remember(old.now), self.now - old.now, self.now)
             new.table.overrides = old.table.overrides
-            problems = old.health.remember_problems(old.now, old.now)
-            new.health.earlier_starts.restore(problems, self.now, self.now)
+            log = old.health.excerpt(old.table, old.now, is_whole=True)
+            new.table.observations.merge("", log, old.now)
             new.table.history.restore(old.table.history.remember(old.now, old.now), self.now, self.now)
         self.stories[node] = new
         self.stopped.discard(node)
@@ -197,10 +199,19 @@ class Sidecars:
             else:
                 yield probe(peer, **{"last_log_index": self.logs[peer]} | self.answers_with[peer])
 
-    def _report(self, node):
+    def _is_asked(self, node):
+        return any(
+            node not in each.table.observations.complete
+            for each in self.stories.values()
+            if each is not self[node]
+        )
+
+    def _report(self, node, *, is_whole=False):
         story = self[node]
         muted = tuple((peer, 600.0) for peer in story.table.overrides)
-        return self.rewrite(replace(story.health.report(story.table, self.now), muted=muted))
+        return self.rewrite(
+            replace(story.health.report(story.table, self.now, is_whole=is_whole), muted=muted)
+        )
 
 
 class ProbingSidecars(Sidecars):

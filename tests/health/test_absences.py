@@ -3,7 +3,7 @@
 import pytest
 from msgspec.structs import replace
 
-from raft_exporter.cluster.evidence import Configuration, Outcome, ProbeResult, ReportedAbsence, Suffrage
+from raft_exporter.cluster.evidence import Configuration, Outcome, ProbeResult, Suffrage
 from raft_exporter.health.inputs.sidecar_status import SidecarStatus
 from raft_exporter.health.problems.problem import Phase
 from raft_exporter.views.problems import problem_texts

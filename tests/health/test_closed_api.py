@@ -141,7 +141,7 @@ def test_a_starting_server_is_not_taken_for_a_hung_leader():
     sidecars = Agents().start("n3").run(20)
     sidecars.status = {node: {"leader_id": None} for node in sidecars.stories}
     sidecars.leader = ""
-    causes = {each.cause.name for each in sidecars.run(60)["n2"].health.active if each.peer == "n3"}
+    causes = {each.cause.name for each in sidecars.run(60)["n2"].active if each.peer == "n3"}
     assert causes == {"starting"}
 
 

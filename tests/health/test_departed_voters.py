@@ -41,7 +41,7 @@ def outage(*, reboots):
 
 
 def alerts(sidecars):
-    series = (each for node in ("n1", "n3") for each in sidecars[node].health.exported.series.values())
+    series = (each for node in ("n1", "n3") for each in sidecars[node].series.values())
     return {each.problem.check.name: each.problem for each in series if each.problem.pages}
 
 
@@ -54,7 +54,7 @@ def test_the_page_names_the_voter_that_can_end_the_outage(reboots):
     assert list(pages["quorum_lost"].members) == ["n2"]
     assert names_all(pages["quorum_lost"].text, "n1 left the cluster")
     assert sidecars["n1"].table.was_removed
-    assert not sidecars["n1"].health.exported.series.keys() & {("quorum_at_risk", "")}
+    assert not sidecars["n1"].series.keys() & {("quorum_at_risk", "")}
     assert list(sidecars["n3"].table.roster.vacancies) == ["n1"]
 
 

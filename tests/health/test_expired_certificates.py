@@ -19,7 +19,7 @@ with_and_without_probe = pytest.mark.parametrize(
 
 
 def pages(sidecars):
-    series = (each for story in running(sidecars) for each in story.health.exported.series.values())
+    series = (each for story in running(sidecars) for each in story.series.values())
     return {each.problem.title for each in series if each.problem.check.severity == "critical"}
 
 
@@ -44,7 +44,7 @@ def test_expired_certificates_on_all_servers_are_one_outage_in_the_page_the_stat
     assert (health.effect, writes(sidecars), sidecars.released()) == ("writes_blocked", {False}, set())
     assert health.failed_writes.since_seconds == pytest.approx(60, abs=2)
     sidecars.configure(api_sign=None).run(15)
-    (series,) = sidecars["n1"].health.exported.series.values()
+    (series,) = sidecars["n1"].series.values()
     assert series.resolution.startswith("Writes work again, after")
     assert (writes(sidecars), sidecars.run(15).statuses()) == ({True}, {"ok"})
     assert blocked_in_report(sidecars) == [pytest.approx((began, began + 60), abs=5)]
@@ -86,7 +86,7 @@ def test_sidecars_that_have_lost_their_open_connections_page_for_the_outage():
 def test_the_page_stays_if_the_sidecars_that_have_shown_the_outage_stop():
     sidecars = ProbingSidecars().run(10).configure("n2", "n3", api_sign=Sign.EXPIRED).run(15)
     sidecars.stopped = {"n3"}
-    series = sidecars.run(40)["n1"].health.exported.series["leader_unresponsive", "n1"]
+    series = sidecars.run(40)["n1"].series["leader_unresponsive", "n1"]
     assert not series.has_ended
     assert True not in writes(sidecars)
 

@@ -5,7 +5,6 @@ import pytest
 from raft_exporter import config
 from raft_exporter.cluster.evidence import WriteProbeState, WriteResult
 from raft_exporter.health.history.commit_times import CommitTimes
-from raft_exporter.health.history.probed_writes import VoterProbe, counted
 from raft_exporter.health.inputs.limits import DEFAULT_LIMITS, Limits
 
 DAY = 86_400

@@ -66,7 +66,7 @@ class Cluster(Sidecars):
         return self
 
     def page(self, node="n1"):
-        return self[node].health.exported.series.get(PAGE)
+        return self[node].series.get(PAGE)
 
     def paging(self):
         running = self.stories.keys() - self.stopped
@@ -142,7 +142,7 @@ def test_the_end_of_an_outage_is_no_all_clear_while_writes_are_missing():
     cluster = Cluster()
     cluster.dead, cluster.leader = {"n2", "n3"}, ""
     cluster.run(20).dead = set()
-    ended = cluster.elect("n1", 900).run(30)["n1"].health.exported.series["quorum_lost", ""]
+    ended = cluster.elect("n1", 900).run(30)["n1"].series["quorum_lost", ""]
     assert ended.resolution.endswith("Committed writes are still missing.")
 
 
@@ -153,7 +153,7 @@ def test_a_server_that_was_initialized_without_its_volume_is_sent_to_it(known, s
         cluster.evidence[node] = [ServerOpinion(cluster_id=cluster_id)]
     cluster.run(40)
     for node in NODES:
-        step = cluster[node].health.exported.series["two_clusters", "n3"].problem.step
+        step = cluster[node].series["two_clusters", "n3"].problem.step
         assert ("volume is mounted on n3" in step) is sends_to_volume
 
 
@@ -446,7 +446,7 @@ def test_the_loss_covers_tickets_and_the_risk_and_gives_them_its_first_step():
     cluster = taken_over().configure(refused_token="The token is rejected.", free_disk=0)
     cluster.dead = {"n2"}
     cluster.run(150)
-    assert [*cluster["n1"].health.exported.series] == [PAGE]
+    assert [*cluster["n1"].series] == [PAGE]
     problems = cluster["n1"].verdict().problems
     assert {"quorum_at_risk", "token_refused", "disk_full"} <= {each.check.name for each in problems}
     assert {each.step for each in problems} == {cluster.page().problem.step}
@@ -455,7 +455,7 @@ def test_the_loss_covers_tickets_and_the_risk_and_gives_them_its_first_step():
 def test_the_loss_and_an_outage_do_not_hide_each_other():
     cluster = taken_over()
     cluster.dead, cluster.leader = {"n2", "n3"}, ""
-    series = cluster.run(20)["n1"].health.exported.series
+    series = cluster.run(20)["n1"].series
     assert series.keys() == {PAGE, ("quorum_lost", "")}
     assert series["quorum_lost", ""].problem.step == series[PAGE].problem.step
 

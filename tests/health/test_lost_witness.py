@@ -38,7 +38,7 @@ def repair(sidecars):
 def assert_open(sidecars, key, seconds):
     for _ in range(seconds):
         running = [sidecars[node] for node in sidecars.run(1).stories.keys() - sidecars.stopped]
-        series = (story.health.exported.series.get(key) for story in running)
+        series = (story.series.get(key) for story in running)
         assert [each.resolution for each in series if each and "work" in each.resolution] == []
         assert any(key in story.health.ledger.open for story in running)
         if sidecars.dead and len(sidecars.stories) == 3:

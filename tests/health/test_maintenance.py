@@ -240,7 +240,7 @@ def test_the_page_for_two_missing_voters_of_five_is_muted_only_if_both_have_an_o
     story = sidecars["n1"]
     story.override("n4", "ignore")
     sidecars.run(20)
-    assert page in story.health.exported.series
+    assert page in story.series
     story.override("n5", "ignore")
     assert [each.muted for each in story.verdict().problems if each.key == page] == [True]
 

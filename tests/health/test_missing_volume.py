@@ -29,7 +29,7 @@ def seal(sidecars, *nodes):
 
 
 def alerts(sidecars, node):
-    exported = sidecars[node].health.exported.series.values()
+    exported = sidecars[node].series.values()
     return {each.problem.check.alert: each.problem for each in exported if not each.has_ended}
 
 
@@ -151,6 +151,6 @@ def test_the_others_hear_of_the_volume_from_a_sidecar_that_has_forgotten_its_id(
 
 def test_a_sealed_server_without_any_members_is_not_told_to_unseal_first():
     story = new_pod(5, missing_volume=MISSING, auto_unseal=False)
-    (series,) = story.health.exported.series.values()
+    (series,) = story.series.values()
     assert series.problem.step.startswith("First repair the volume on vault-2")
     assert story.verdict().unknown.startswith("vault-2 is missing its data volume. First repair")

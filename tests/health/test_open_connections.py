@@ -44,7 +44,7 @@ def firewalled(sidecars, result=unreachable, *, reports=True):
 
 
 def page(sidecars, node, key=LOST):
-    return sidecars[node].health.exported.series[key]
+    return sidecars[node].series[key]
 
 
 def outages(sidecars):

@@ -4,8 +4,7 @@ import pytest
 
 from raft_exporter.cluster.evidence import Configuration, NodeIdentity, Role, ServerOpinion
 from raft_exporter.config.profiles import profile_of
-from raft_exporter.health.alerts.notifications import worded
-from raft_exporter.health.alerts.status import REMOVED
+from raft_exporter.health.verdict.status import REMOVED
 from tests.cluster.story import N1, N2, N3, Story, probe, status
 from tests.health.sidecars import Sidecars
 

@@ -7,7 +7,6 @@ from raft_exporter.cluster.evidence import StatusLost, WriteResult
 from raft_exporter.health.alert_timers import NEW_STEP
 from raft_exporter.health.checks.leader import LEADER_UNRESPONSIVE
 from raft_exporter.health.history.write_periods import impact
-from raft_exporter.health.history.writes import WriteState
 from raft_exporter.health.problems.problem import Problem
 from raft_exporter.health.write_sentences import NO_ALL_CLEAR, STILL_SLOW
 from raft_exporter.views.failed_writes import FailedWrites
@@ -126,11 +125,7 @@ def test_the_only_sidecar_suspects_an_outage_if_its_probe_fails(node):
     )
     sidecars.all_probes(WORKED).run(3)
     assert (blocked_seconds(sidecars), reported(sidecars)) == (49.5, [])
-    assert (
-        sidecars[node]
-        .health.exported.series[UNKNOWN_PAGE]
-        .resolution.startswith("Writes work again, after 50 s.")
-    )
+    assert sidecars[node].series[UNKNOWN_PAGE].resolution.startswith("Writes work again, after 50 s.")
 
 
 def test_a_suspected_outage_is_unknown_in_the_report_from_the_start_of_the_first_failed_probe():
@@ -200,7 +195,7 @@ def test_the_last_message_counts_an_earlier_outage_whose_alert_has_not_resolved(
     sidecars = without(without(ProbingSidecars(), "n2", "n3", seconds=45), seconds=gap)
     assert bool(alerts(sidecars)) is bool(others)
     without(without(sidecars, "n2", "n3", seconds=20), seconds=15)
-    series = sidecars["n1"].health.exported.series["quorum_lost", ""]
+    series = sidecars["n1"].series["quorum_lost", ""]
     assert series.resolution == f"Writes work again, after 20 s.{others} All voters work."
 
 
@@ -227,7 +222,7 @@ def test_probes_that_fail_during_that_wait_keep_the_page_open_until_their_own_pa
     sidecars.dead, sidecars.leader = set(), "n1"
     assert PAGE in raised(sidecars.run(28).all_probes(FAILED).run(41))
     assert alerts(sidecars.run(NEW_STEP - 2)) == {("quorum_lost", "")}
-    assert max(each.held_until for each in sidecars["n1"].health.exported.series.values()) <= sidecars.now + 5
+    assert max(each.held_until for each in sidecars["n1"].series.values()) <= sidecars.now + 5
     assert alerts(sidecars.run(3)) == {PAGE}
 
 

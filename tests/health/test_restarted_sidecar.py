@@ -3,7 +3,6 @@
 import pytest
 
 from raft_exporter.cluster.saved_state import MAX_AGE
-from raft_exporter.health.problems.earlier_starts import EarlierStarts, ProblemAge, StoredProblems
 from tests.health.sidecars import Sidecars
 
 

@@ -103,7 +103,7 @@ def test_an_outage_also_names_the_voter_that_has_left_for_a_reboot():
     sidecars.run(1).stopped = {"n2"}
     sidecars.run(3).leader = ""
     sidecars.dead = sidecars.stopped = {"n2", "n3"}
-    page = sidecars.run(25)["n1"].health.exported.series["quorum_lost", ""].problem
+    page = sidecars.run(25)["n1"].series["quorum_lost", ""].problem
     assert ("n3" in page.title, "n2 left the cluster" in page.text) == (True, True)
 
 
@@ -127,10 +127,7 @@ def labels_with(sidecars, seconds, *numbers):
     sidecars.evidence = {node: [Configuration(servers)] for node in sidecars.stories}
     sidecars.stopped = sidecars.stories.keys() - running
     sidecars.run(seconds)
-    return {
-        node: sidecars[node].health.exported.series["quorum_at_risk", ""].problem.missing_ids
-        for node in running
-    }
+    return {node: sidecars[node].series["quorum_at_risk", ""].problem.missing_ids for node in running}
 
 
 @pytest.mark.parametrize("size", [3, 5])

@@ -17,9 +17,7 @@ from raft_exporter.cluster.evidence import (
 )
 from raft_exporter.health.alert_timers import TICKET_WAIT
 from raft_exporter.health.history import slow_writes
-from raft_exporter.health.history.probed_writes import VoterProbe, counted
 from raft_exporter.health.history.trends import Trends
-from raft_exporter.health.history.writes import WriteState
 from raft_exporter.health.inputs.durations import briefly
 from tests.health.alerts.raised import firing
 from tests.health.probing import alerts, raised, with_writes_of

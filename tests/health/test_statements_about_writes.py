@@ -4,9 +4,6 @@ import pytest
 
 from raft_exporter.cluster.evidence import Role, Sign, WriteProbeState, WriteResult
 from raft_exporter.health.alert_timers import TICKET_WAIT
-from raft_exporter.health.history.outages import Outages
-from raft_exporter.health.history.probed_writes import ProbedWrites, VoterProbe, counted
-from raft_exporter.health.history.writes import Inference, Writes, WriteState
 from raft_exporter.health.inputs.sidecar_status import SidecarStatus
 from raft_exporter.health.write_sentences import WriteEffect, in_timeline
 from tests.cluster.story import Story, status, unreachable
@@ -18,7 +15,7 @@ UNKNOWN, LOST, UNRESPONSIVE = ("writes_unknown", ""), ("quorum_lost", ""), ("lea
 
 
 def pages(sidecars):
-    series = (each for story in running(sidecars) for each in story.health.exported.series.values())
+    series = (each for story in running(sidecars) for each in story.series.values())
     return {each.problem.key for each in series if each.problem.pages}
 
 
@@ -27,7 +24,7 @@ def writes(sidecars):
 
 
 def series(sidecars, node, key):
-    return sidecars[node].health.exported.series[key]
+    return sidecars[node].series[key]
 
 
 def refused(*nodes, writes=False):
@@ -175,7 +172,7 @@ def test_a_new_sidecar_learns_from_the_others_that_the_leader_had_one():
     sidecars.stopped = {"n1"}
     sidecars.run(20).restart("n3").run(20).writes = False
     sidecars.run(80)
-    assert all(UNKNOWN in sidecars[node].health.exported.series for node in ("n2", "n3"))
+    assert all(UNKNOWN in sidecars[node].series for node in ("n2", "n3"))
 
 
 @pytest.mark.slow
@@ -198,7 +195,7 @@ def test_a_sidecar_that_also_loses_its_api_waits_no_second_minute():
     sidecars.status = {node: {"leader_id": None, "role": Role.UNKNOWN} for node in NODES} | {"n1": None}
     sidecars["n1"].table.inputs.up["node"] = False
     sidecars.run(66)
-    assert all(UNKNOWN in sidecars[node].health.exported.series for node in NODES)
+    assert all(UNKNOWN in sidecars[node].series for node in NODES)
 
 
 def behind_a_sparing_firewall():
@@ -260,7 +257,7 @@ def test_an_inferred_outage_is_taken_back_if_the_probes_have_worked_all_the_time
 def test_the_last_message_of_a_sidecar_that_was_only_cut_off_states_no_outage():
     sidecars = ProbingSidecars().run(10)
     sidecars.block("n3", unreachable, reports=True)
-    assert series(sidecars.run(30), "n3", LOST).is_of_lone_sidecar
+    assert series(sidecars.run(30), "n3", LOST).is_suspicion
     sidecars.blocked, sidecars.deaf = {}, set()
     assert series(sidecars.run(15), "n3", LOST).resolution == "Writes work. All voters work."
 

@@ -18,7 +18,7 @@ def recovered(*dead, configuration=WRONG, hosts_are_off=False):
 
 
 def page(sidecars, at):
-    found = sidecars[at].health.exported.series["quorum_lost", ""].problem
+    found = sidecars[at].series["quorum_lost", ""].problem
     return f"{found.title} {found.text} {found.step}"
 
 

@@ -110,8 +110,8 @@ def new_sidecar(status):
 def test_a_new_server_is_told_to_join_and_its_sidecar_names_its_host_in_the_alert():
     story = new_sidecar(EMPTY)
     story.run(story.now + TICKET_WAIT, StatusLost(), every=1)
-    (ticket,) = (series.problem for series in story.health.exported.series.values())
-    assert (ticket.check.name, ticket.peer_label, ticket.name) == ("source_down", "", "n3")
+    (ticket,) = (series.problem for series in story.series.values())
+    assert (ticket.check.name, ticket.peer, ticket.name) == ("source_down", "", "n3")
     assert names_all(f"{ticket.title} {ticket.step}", *AS_NEW)
     assert names_all(story.verdict().unknown, *AS_NEW)
     assert "sealed" not in story.verdict().unknown

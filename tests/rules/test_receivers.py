@@ -13,7 +13,7 @@ import yaml
 
 from lab.monitoring import alertmanager_alone
 from raft_exporter.demo.cluster import until
-from raft_exporter.health.alerts.resolution import ALL_WELL
+from raft_exporter.health.texts.resolution import ALL_WELL
 from raft_exporter.runtime.packaged_files import alertmanager_text
 
 PATIENCE = 120.0

@@ -22,7 +22,6 @@ from raft_exporter.cluster.history import StoredHistory
 from raft_exporter.cluster.roster import StoredRoster
 from raft_exporter.config import StoreConfig
 from raft_exporter.health.history.write_periods import WritePeriod
-from raft_exporter.health.problems.earlier_starts import ProblemAge, StoredProblems
 from raft_exporter.runtime.errors import StoreError
 from raft_exporter.storage import database
 from raft_exporter.storage import store as store_module

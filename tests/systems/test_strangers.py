@@ -20,7 +20,7 @@ from lab.releases import LAST_RELEASE
 from lab.servers.cluster import THIS_CHECKOUT, on_own_hosts, require_hosts
 from lab.servers.variants import EXAMPLE
 from lab.waiting import PATIENCE, require, within
-from raft_exporter.health.alerts.status import REMOVED
+from raft_exporter.health.verdict.status import REMOVED
 from tests.exam.half_working import hosts_file
 
 OPEN = ("/metrics", "/sd", "/-/healthy", "/-/ready", "/page/runbook.html")

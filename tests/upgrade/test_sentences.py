@@ -9,7 +9,7 @@ def after_a_repair():
     sidecars = Sidecars()
     sidecars.dead = {"n3"}
     sidecars.run(22).dead = set()
-    return sidecars.run(25)["n1"].health.exported.series["quorum_at_risk", ""]
+    return sidecars.run(25)["n1"].series["quorum_at_risk", ""]
 
 
 def test_the_template_for_slack_finds_the_sentence_that_makes_a_message_green():

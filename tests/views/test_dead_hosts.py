@@ -26,7 +26,7 @@ def test_status_begins_with_the_lost_voters_and_the_step_of_the_page():
     assert problem.startswith(
         "suspected: Writes may be blocked. n1 and n3 are unreachable from n2. Last contact: n3 40s"
     )
-    assert step.strip() == sidecars["n2"].health.exported.series["quorum_lost", ""].problem.step
+    assert step.strip() == sidecars["n2"].series["quorum_lost", ""].problem.step
     assert not any(line.startswith(("warning", "unknown")) for line in rest)
     assert re.search(r"n3 +unknown +40s", output.get())
 

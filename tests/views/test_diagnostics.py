@@ -370,7 +370,7 @@ def test_the_log_is_offered_where_it_can_explain_a_problem(fault, troubled):
     sidecars.run(40)
 
     def offers(story):
-        facts = around(server=server, problems=[*story.health.ledger.fired.values()])
+        facts = around(server=server, problems=[*story.active])
         return checkup(story.table, facts, sidecars.now).troubled is server
 
     assert {node for node, story in sidecars.stories.items() if offers(story)} == troubled
@@ -469,7 +469,7 @@ def test_a_server_whose_port_is_only_blocked_is_not_called_hung(links, hint):
     sidecars = Sidecars()
     sidecars.blocked = {tuple(link.split()): unreachable for link in links}
     story = sidecars.run(10)["n1"]
-    found = checkup(story.table, around(links=story.health.findings.links.diagnosis), story.now).checks
+    found = checkup(story.table, around(links=story.verdict().moment.links), story.now).checks
     text = "10.0.0.2:7000 is open, but this host can't connect to it"
     assert Check("Raft port of n2", False, text, hint) in found
 

@@ -1,7 +1,7 @@
 """The strip of the writes has only what the sidecar has evidence for."""
 
 from raft_exporter.health.history.write_periods import WritePeriod
-from raft_exporter.health.history.write_record import WriteRecord
+from raft_exporter.health.outages import WriteRecord
 from raft_exporter.views.recent_writes import RecentWrites, recent_writes
 
 

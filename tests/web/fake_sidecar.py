@@ -21,7 +21,7 @@ from raft_exporter.cluster.thresholds import Thresholds
 from raft_exporter.config import Config
 from raft_exporter.health.advice.restart import RestartAdvice
 from raft_exporter.health.checks.check import Severity
-from raft_exporter.health.voters.failure_tolerance import Quorum
+from raft_exporter.health.verdict.failure_tolerance import Quorum
 from raft_exporter.runtime.secret import Secret
 from raft_exporter.sources.sidecars.batches import ReportBatches
 from raft_exporter.sources.sidecars.report import encode

@@ -14,7 +14,6 @@ from aiohttp import web
 from aiohttp.test_utils import TestServer
 from msgspec.structs import replace
 
-from raft_exporter.cluster.evidence import Told
 from raft_exporter.config.schema import AlertmanagerConfig, TlsConfig
 from raft_exporter.health.alerts.series import AlertSeries
 from raft_exporter.health.alerts.weight import TextRank, Weight

@@ -11,9 +11,9 @@ from playwright.sync_api import expect
 from raft_exporter.cluster.evidence import Role, Suffrage
 from raft_exporter.cluster.links import LinkState
 from raft_exporter.cluster.states import Reason, State
-from raft_exporter.health.alerts.effect import EFFECT_LABELS, Effect
-from raft_exporter.health.alerts.held_stops import HeldStops
-from raft_exporter.health.voters.standing import Standing
+from raft_exporter.health.texts.held_stops import HeldStops
+from raft_exporter.health.verdict.effect import EFFECT_LABELS, Effect
+from raft_exporter.health.verdict.standing import Standing
 from raft_exporter.storage.events import Entry, EntryKind, EventLog
 from raft_exporter.views.cluster_view import BlindSpot, HealthView, LinkView
 from raft_exporter.views.colours import EFFECT_COLOURS

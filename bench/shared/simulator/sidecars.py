@@ -118,9 +118,9 @@ class Simulation:
             self._pushed += 1
             heapq.heappush(self._heap, (at, timer, self._pushed, sidecar, call))
 
-    def report(self, node: str, now: float) -> Report | None:
+    def report(self, node: str, now: float, *, is_whole: bool) -> Report | None:
         """Return the report of a node's sidecar."""
-        return self.sidecars[node].report(now)
+        return self.sidecars[node].report(now, is_whole=is_whole)
 
     def new_sidecar(self, node: str, now: float, ends: float, kept: Kept | None) -> Sidecar:
         """Return a sidecar that starts now."""
@@ -170,7 +170,7 @@ class Sidecar:
                     task,
                     self._observed,
                     serve_at=simulation.at,
-                    ask=simulation.report,
+                    ask=self._ask,
                 )
                 self._fetchers.append(fetcher)
                 task.start(fetcher, now + self._rng.uniform(0, FETCHING.interval))
@@ -181,9 +181,12 @@ class Sidecar:
         self._at(now + self._rng.uniform(0, T / 10), self._tick, timer=True)
         self._listen(now)
 
-    def report(self, now: float) -> Report | None:
+    def report(self, now: float, *, is_whole: bool) -> Report | None:
         """Return the sidecar's own report."""
         return self.state.report(self._time(now))
+
+    def _ask(self, peer: str, now: float) -> Report | None:
+        return self.simulation.report(peer, now, is_whole=peer not in self.state.observations.complete)
 
     def _at(self, at: float, call: Call, *, timer: bool = False) -> None:
         self.simulation.at(at, call, timer=timer, sidecar=self)
@@ -194,7 +197,7 @@ class Sidecar:
     def _time(self, now: float) -> float:
         """Return the observed time, like ``Sidecar._now``."""
         if self._clock.was_paused(now):
-            self.state.take(SidecarPaused(), self._clock.tick(now))
+            self.state.take(SidecarPaused(self._clock.left_out(now)), self._clock.tick(now))
         return self._clock.read(now)
 
     def _tick(self, now: float) -> None:

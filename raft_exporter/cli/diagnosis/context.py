@@ -15,9 +15,9 @@ from raft_exporter.cli.diagnosis.leader_load import leader_load
 from raft_exporter.cli.host_sidecars import host_sidecars
 from raft_exporter.cli.other_systems import health_of
 from raft_exporter.cluster.addresses import host_of
-from raft_exporter.health.alerts.effect import Effect
-from raft_exporter.health.alerts.status import UNKNOWN
 from raft_exporter.health.checks.node import NODE_REMOVED
+from raft_exporter.health.verdict.effect import Effect
+from raft_exporter.health.verdict.status import UNKNOWN
 from raft_exporter.runtime.errors import ClientError, RaftExporterError
 from raft_exporter.runtime.this_host import is_local_url, pod_namespace
 from raft_exporter.storage import database

@@ -15,10 +15,10 @@ from raft_exporter.cli.diagnosis.process_lines import LONG_START
 from raft_exporter.cli.diagnosis.service import ServerProcess
 from raft_exporter.cluster.names import listed
 from raft_exporter.cluster.states import DOWN
-from raft_exporter.health.alerts.effect import Effect
 from raft_exporter.health.checks import ABOUT_WRITES
 from raft_exporter.health.checks.slow_writes import COMMIT_SLOW
 from raft_exporter.health.inputs.templates import for_system
+from raft_exporter.health.verdict.effect import Effect
 from raft_exporter.views.changes import NOW, Change, past_problems
 from raft_exporter.views.cluster_view import HealthView
 from raft_exporter.views.problems import problem_texts

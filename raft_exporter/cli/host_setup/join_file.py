@@ -13,7 +13,7 @@ import msgspec
 from msgspec import UNSET, Meta, Struct, UnsetType
 
 from raft_exporter.cli.host_setup.files import FILE_NAMES, OWN_SECRETS, read_text
-from raft_exporter.cluster.evidence import MAX_VOTERS
+from raft_exporter.cluster.limits import MAX_VOTERS
 from raft_exporter.config.schema import MAX_RESTART_TIME
 from raft_exporter.runtime.errors import SetupError
 

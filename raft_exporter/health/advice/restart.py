@@ -4,6 +4,7 @@ The restart of a voter that works needs the proofs in ``restart_proofs.py``. If 
 no, with the reasons. This module decides which proofs apply, and whose turn it is.
 """
 
+import dataclasses
 from collections.abc import Iterator, Sequence
 from typing import Final
 
@@ -24,7 +25,6 @@ from raft_exporter.health.advice.restart_proofs import (
 from raft_exporter.health.advice.restart_question import RestartQuestion, first_with
 from raft_exporter.health.advice.restart_quorum import counting_voters, needs_write, unchecked_links
 from raft_exporter.health.advice.voter_proofs import VoterProofs
-from raft_exporter.health.alerts.status import ALONE, JUST_WOKEN, REMOVED
 from raft_exporter.health.checks import BY_NAME
 from raft_exporter.health.checks.causes import DISK_WAS_FULL
 from raft_exporter.health.checks.check import Restart
@@ -35,8 +35,9 @@ from raft_exporter.health.history.log_lag import CATCH_UP_TIME, TRAILING_LOGS
 from raft_exporter.health.inputs.templates import TemplateContext, for_system
 from raft_exporter.health.pipeline import HealthChecks
 from raft_exporter.health.problems.problem import Problem
+from raft_exporter.health.verdict.standing import Absence, Standing
+from raft_exporter.health.verdict.status import ALONE, JUST_WOKEN, REMOVED
 from raft_exporter.health.verdict.verdict import Verdict
-from raft_exporter.health.voters.standing import Absence, Standing
 from raft_exporter.health.write_sentences import joined
 
 _NO_LEADER_SOURCE: Final = "No data source names the leader, so this assumes that writes work."
@@ -108,7 +109,7 @@ class _Restart(RestartQuestion):
         """Return whether ``peer`` may be restarted now, with the reasons if not."""
         state, peer, uses_reports = self.state, self.peer, self.health.sidecar.uses_reports
         reasons, not_reserved, first = tuple(self._reasons()), self._why_not_reserved(), self.first
-        kept, growth = state.node.opinion.trailing_logs or TRAILING_LOGS, self.health.log.growth
+        kept, growth = state.node.opinion.trailing_logs or TRAILING_LOGS, self.health.trends.log.growth
         return RestartAdvice(
             id=peer,
             name=state.name_of(peer),
@@ -132,9 +133,13 @@ class _Restart(RestartQuestion):
 
         The notification makes a restart depend on this answer. After a yes, that condition is left out.
         """
-        sidecar = self.health.sidecar
-        unconditional = replace(sidecar.profile, instead={**AFTER_YES, **sidecar.profile.instead})
-        return self.worded(first, replace(sidecar, profile=unconditional) if is_safe else sidecar).step
+        writer, sidecar = self.verdict.writer, self.health.sidecar
+        present = next((each for each in writer.second.problems if each.key == first.key), None)
+        if present is None or not is_safe:
+            return first.step
+        profile = replace(sidecar.profile, instead={**AFTER_YES, **sidecar.profile.instead})
+        inputs = dataclasses.replace(writer.inputs, sidecar=replace(sidecar, profile=profile))
+        return dataclasses.replace(writer, inputs=inputs).worded(present).step
 
     def _why_not_reserved(self) -> str:
         """Return why the next restart is not reserved for ``peer``. Empty if it is reserved."""
@@ -162,8 +167,7 @@ class _Restart(RestartQuestion):
         6. The cluster must be able to do without the member, if it is a voter that may be in use.
         """
         if loss := next((each for each in self.verdict.problems if each.check is DATA_LOST), None):
-            worded = self.worded(loss)
-            yield f"{worded.summary} {worded.step}"
+            yield f"{loss.summary} {loss.step}"
             return
         if self.state.history.loss:
             yield "Committed writes may be missing. Ask again in a few seconds."
@@ -178,7 +182,7 @@ class _Restart(RestartQuestion):
             return
         if not self.is_first:
             yield from self._others_come_first()
-        if not self.verdict.vote.is_down(self.peer):
+        if not self.verdict.reports.is_down(self.peer):
             yield from (reason for proof in OF_RUNNING_SERVER for reason in proof(self))
         if snapshot := self._snapshot():
             yield f"{self.state.name_of(self.peer)} {snapshot}"
@@ -191,8 +195,8 @@ class _Restart(RestartQuestion):
 
         The restart is still refused, because the full disk proves nothing about the quorum.
         """
-        had_full_disk = (self.peer, Sign.DISK_WAS_FULL) in self.health.signs(self.state, self.now)
-        if had_full_disk and not self.verdict.writes.work:
+        had_full_disk = (self.peer, Sign.DISK_WAS_FULL) in self.verdict.inputs.signs
+        if had_full_disk and not self.verdict.writes:
             about = TemplateContext.of(
                 self.state.members, self.state.name_of, self.health.sidecar, [self.peer]
             )
@@ -205,7 +209,7 @@ class _Restart(RestartQuestion):
             yield JUST_WOKEN
         if state.was_removed:
             yield REMOVED
-        if verdict.alone and not verdict.vote.is_down(self.peer):
+        if verdict.alone and not verdict.reports.is_down(self.peer):
             why = "is in another cluster than most voters" if state.identities.is_outsider else ALONE
             yield f"This node {why}. Ask the sidecar of another node."
         if any(BY_NAME[name].restart is not Restart.ANY for name in self.health.errors):
@@ -223,7 +227,7 @@ class _Restart(RestartQuestion):
         one member can have that reservation.
         """
         if self.first is not None:
-            yield f"{self.worded(self.first).summary} Restart it first."
+            yield f"{self.first.summary} Restart it first."
         waiting = self.health.maintenance.waiting(self.state, self.now)
         if self._is_next(waiting):
             return
@@ -253,10 +257,10 @@ class _Restart(RestartQuestion):
 
     def _snapshot(self) -> str:
         """Return a reason if ``peer`` may be installing a snapshot, as the rest of a sentence. Else empty."""
-        log = self.health.log
+        log = self.health.trends.log
         if not self._is_catching_up():
             return ""
-        if (self.peer, Sign.NEEDS_SNAPSHOT) in self.health.signs(self.state, self.now):
+        if (self.peer, Sign.NEEDS_SNAPSHOT) in self.verdict.inputs.signs:
             return "is probably installing a snapshot. Wait, because a restart would make it start over."
         if self.peer not in log.returning or log.returns_for(self.peer, self.now) <= CATCH_UP_TIME:
             return (
@@ -276,22 +280,22 @@ class _Restart(RestartQuestion):
         reason = member.detected.reason
         if reason is Reason.INSTALLING_SNAPSHOT:
             return True
-        return self.peer in self.health.log.returning and reason is Reason.MAIN_LOOP_SILENT
+        return self.peer in self.health.trends.log.returning and reason is Reason.MAIN_LOOP_SILENT
 
     def _is_unused(self) -> bool:
         """Return whether ``peer`` is proven to be out of action, so its restart can't harm the quorum."""
-        voter, vote = self.verdict.voters[self.peer], self.verdict.vote
+        voter = self.verdict.voters[self.peer]
         if voter.standing is not Standing.LOST or voter.absence is Absence.RECOVERING or self.only_looks_dead:
             return False
-        if vote.is_down(self.peer):
+        if self.verdict.reports.is_down(self.peer):
             return True  # the member's own sidecar confirms that it is down
         # A voter that accepts no connections can still open them, and so may be the new leader. While it is
         # unknown whether writes work, such a voter does not count as out of action.
-        if self.verdict.writes.inference.work is None:
+        if self.raft_works is None:
             return False
         if self._may_be_firewalled():
             return False
-        return vote.is_proven_lost(self.peer)
+        return self.is_proven_lost
 
     def _may_be_firewalled(self) -> bool:
         """Return whether ``peer`` looks dead, but may be working behind a firewall.
@@ -306,7 +310,7 @@ class _Restart(RestartQuestion):
         """
         state, leader = self.state, self.verdict.leader
         looks_dead = state.members[self.peer].detected.reason in {Reason.REFUSED, Reason.SILENT_FOR_ALL}
-        if not looks_dead or self.verdict.writes.work is not False:
+        if not looks_dead or self.verdict.writes is not False:
             return False
         if leader is not None:
             return leader != self.peer
@@ -335,7 +339,7 @@ class _Restart(RestartQuestion):
         """Return whether the sidecar beside ``peer`` is known to read its snapshots."""
         if self.peer == self.state.node.id:
             return not self.health.sidecar.snapshots_unread
-        received = self.verdict.vote.recent.get(self.peer)
+        received = self.verdict.reports.recent.get(self.peer)
         proofs = received.assessment.proofs if received else None
         return proofs is not None and not proofs.snapshots_unread
 

@@ -20,8 +20,10 @@ from raft_exporter.health.checks.snapshots import NO_ROOM, SNAPSHOTS_DELETED
 from raft_exporter.health.checks.volume import ACCEPT_VOLUME, VOLUME_MISSING
 from raft_exporter.health.inputs.signs import Failure
 from raft_exporter.health.inputs.templates import TemplateContext, for_system
+from raft_exporter.health.moment.writes import Obstacle, Work
+from raft_exporter.health.observing.cause_signs import without_name_server
+from raft_exporter.health.outages import last_outage
 from raft_exporter.health.problems.problem import Phase, Problem
-from raft_exporter.health.voters.cause_signs import without_name_server
 from raft_exporter.health.write_sentences import STILL_SLOW, WriteEffect
 
 Proof: TypeAlias = Callable[[RestartQuestion], Iterator[str]]
@@ -31,6 +33,8 @@ _CANT_COME_BACK: Final = (
     (Sign.NO_ROOM_FOR_SNAPSHOT, DISK_FULL_SOON, NO_ROOM),
 )
 """Each sign that a server could not come back, with the check and the cause of its ticket."""
+_CALM: Final = 30
+"""Seconds after an outage in which slow writes prove no repair."""
 _SOURCES_OF_LEADER: Final = "node", "observer", "telemetry"
 _OR_DOCTOR: Final = "After an election, this ends by itself. If it lasts, run raft-exporter doctor."
 _FIND_CAUSE: Final = "Find the cause first: run raft-exporter doctor."
@@ -39,10 +43,10 @@ _FIND_CAUSE: Final = "Find the cause first: run raft-exporter doctor."
 def _can_unseal(asked: RestartQuestion) -> Iterator[str]:
     """Prove that auto-unseal works, if the server has it. Otherwise, the server may stay sealed."""
     problems = (*asked.verdict.problems, *asked.verdict.pending)
-    lacks_leaders_report = LEADERS_REPORT in asked.health.findings.cant_tell.missing_sources
+    lacks_leaders_report = LEADERS_REPORT in asked.health.missing_sources(asked.verdict)
     if failing := next((problem for problem in problems if problem.check is SEAL_FAILING), None):
         yield (
-            f"{asked.worded(failing).summary} A server that restarts can't unseal. Restore access to the "
+            f"{failing.summary} A server that restarts can't unseal. Restore access to the "
             f"seal. {NEW_CREDENTIALS}"
         )
     elif asked.health.sidecar.auto_unseal and lacks_leaders_report:
@@ -59,12 +63,12 @@ def _can_come_back(asked: RestartQuestion) -> Iterator[str]:
     """
     if asked.is_any_repair:
         return
-    received = asked.verdict.vote.recent.get(asked.peer)
+    received = asked.verdict.reports.recent.get(asked.peer)
     signs, disabled = (received.assessment.signs, received.assessment.disabled) if received else ((), ())
-    tickets = [each for each in asked.verdict.problems if each.peer == asked.peer and not each.disabled]
+    tickets = [each for each in asked.verdict.problems if each.peer == asked.peer]
     for sign, check, cause in _CANT_COME_BACK:
         is_seen = (asked.peer, sign) in signs and check.name not in disabled
-        if is_seen or any(ticket.present.cause is cause for ticket in tickets):
+        if is_seen or any(ticket.cause is cause for ticket in tickets):
             yield _about_peer(asked).text(f"{cause.summary} {cause.step}")
 
 
@@ -82,7 +86,7 @@ def _all_use_their_volumes(asked: RestartQuestion) -> Iterator[str]:
 
 def _is_not_removed(asked: RestartQuestion) -> Iterator[str]:
     """Prove that a voter does not regard itself as removed. It works until it stops, and never returns."""
-    is_marked = (asked.peer, Sign.REMOVED) in asked.health.signs(asked.state, asked.now)
+    is_marked = (asked.peer, Sign.REMOVED) in asked.verdict.inputs.signs
     if is_marked and asked.state.members[asked.peer].is_voter and not asked.is_repair:
         yield _about_peer(asked).text(
             "{member} is marked as removed, and can't return from a restart. Add a new voter first, and then "
@@ -96,7 +100,7 @@ def _can_find_members(asked: RestartQuestion) -> Iterator[str]:
     The probes prove nothing here, because they use the last addresses. The sign counts at once, before its
     ticket is due.
     """
-    if hosts := without_name_server(asked.health.signs(asked.state, asked.now)):
+    if hosts := without_name_server(asked.verdict.inputs.signs):
         where = asked.state.names_of(hosts)
         yield f"The name server is failing on {where}. Repair it, or a restarted server can't reconnect."
 
@@ -107,8 +111,10 @@ def _can_open_raft_links(asked: RestartQuestion) -> Iterator[str]:
     Behind a firewall that spares the open connections, a voter works until its restart closes them. A voter
     that is already cut off has nothing to lose.
     """
-    found, voter = asked.health.findings.links.diagnosis, asked.verdict.voters.get(asked.peer)
-    works = voter is not None and (voter.takes_part or asked.verdict.vote.follows_successor(asked.peer))
+    found, voter = asked.verdict.moment.links, asked.verdict.voters.get(asked.peer)
+    own = asked.verdict.reports.credible.get(asked.peer)
+    follows = asked.verdict.leader is not None and own is not None and own.report.follows
+    works = voter is not None and (voter.takes_part or follows)
     links = _links(asked, lambda source, target: (source, target) in found.failed)
     if links and works and asked.peer in found.suspects and not asked.is_repair:
         yield f"New connections to the Raft port fail {links}. Open it, or a restarted server may not rejoin."
@@ -135,14 +141,14 @@ def assumptions_about_server(asked: RestartQuestion) -> Iterator[str]:
 
 def _gossip_links(asked: RestartQuestion, sign: Sign) -> str:
     """Return the server's links that have this sign."""
-    signs = asked.health.signs(asked.state, asked.now)
+    signs = asked.verdict.inputs.signs
     return _links(asked, lambda source, target: source in signs.get((target, sign), ()))
 
 
 def _links(asked: RestartQuestion, selects: Callable[[str, str], bool]) -> str:
     """Return the selected links between the server and the voters that run, as in "from n1 to n2"."""
     state = asked.state
-    running = [other for other in asked.others if not asked.verdict.vote.is_down(other)]
+    running = [other for other in asked.others if not asked.verdict.reports.is_down(other)]
     targets = [other for other in running if selects(asked.peer, other)]
     sources = [other for other in running if selects(other, asked.peer)]
     outgoing = f"from {asked.name} to {state.names_of(targets)}" if targets else ""
@@ -164,8 +170,7 @@ def _can_reconnect(asked: RestartQuestion) -> Iterator[str]:
     """Prove that no certificate is invalid. Only the connections that are already open work with one."""
     for problem in asked.verdict.problems:
         if problem.cause in of_failure(Failure.INVALID_CERTIFICATE):
-            worded = asked.worded(problem)
-            yield f"{worded.summary} A server that restarts can't reconnect. {worded.step}"
+            yield f"{problem.summary} A server that restarts can't reconnect. {problem.step}"
             return
 
 
@@ -186,14 +191,15 @@ def _no_problem_forbids(asked: RestartQuestion) -> Iterator[str]:
     problems = (
         each for each in asked.verdict.problems if each.peer != asked.peer and each.check is not SEAL_FAILING
     )
-    writes = asked.verdict.writes
+    work, obstacle, is_hesitating, _ = asked.verdict.moment.writes
+    has_just_failed = last_outage(asked.verdict.past).calm < _CALM
     if forbidding := next(filter(_forbids_other_restarts, problems), None):
-        yield f"{asked.worded(forbidding).title} {REPAIR_FIRST}"
-    elif writes.probes.fail:
+        yield f"{forbidding.title} {REPAIR_FIRST}"
+    elif obstacle in {Obstacle.PROBES_FAIL, Obstacle.PROBES_LATE}:
         yield f"Writes fail through most servers. {_FIND_CAUSE}"
-    elif writes.probes.suspected_since is not None:
+    elif obstacle is Obstacle.ONE_PROBE_FAILS:
         yield f"No write probe works, so writes may be blocked. {_FIND_CAUSE}"
-    elif writes.inference.work and writes.probes.lack_quick_write and not writes.work:
+    elif has_just_failed and (is_hesitating or work is Work.SLOW):
         yield f"{STILL_SLOW} {_FIND_CAUSE}"
 
 
@@ -209,9 +215,9 @@ def _writes_work(asked: RestartQuestion) -> Iterator[str]:
         return
     if not verdict.has_leader:
         yield f"The sidecar can't tell which server is the leader. {_OR_DOCTOR}"
-    elif not verdict.writes.work:
+    elif not verdict.writes:
         yield f"The sidecar has no proof that writes work. {_OR_DOCTOR}"
-    elif verdict.writes.may_stop:
+    elif verdict.writes_may_stop:
         yield f"{WriteEffect.MAY_STOP} {REPAIR_FIRST}"
 
 
@@ -227,7 +233,7 @@ def never_sees_leader(asked: RestartQuestion) -> bool:
         return False
     return not any(
         received.leader or received.report.api_down or (peer, Sign.TOKEN_REFUSED) in received.assessment.signs
-        for peer, received in asked.verdict.vote.recent.items()
+        for peer, received in asked.verdict.reports.recent.items()
     )
 
 
@@ -235,12 +241,11 @@ def _forbids_other_restarts(problem: Problem) -> bool:
     """Return whether only the members that a problem is about may restart while it lasts."""
     check = problem.check
     if problem.restart is Restart.NO_OTHER:
-        # Turning a check off accepts its problem, but can't make up for a missing leader or voter.
-        return not problem.disabled or check.affects_writes or check.meaning.about_voters
+        return True
     # No sidecar can tell whether an unverified problem has ended. Such a problem does not claim that writes
     # are blocked, but they still may be.
     if problem.phase is Phase.UNVERIFIED:
-        return bool(check.blocks_writes(problem.cause))
+        return check.affects_writes
     return bool(problem.blocks_writes)
 
 

@@ -5,18 +5,21 @@ from dataclasses import dataclass
 from functools import cached_property
 from typing import Final
 
+from raft_exporter.cluster.observation import Entries, Sight
+from raft_exporter.cluster.quorum import majority
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import Reason
-from raft_exporter.health.alerts.notifications import worded
 from raft_exporter.health.checks.check import Restart
 from raft_exporter.health.checks.node import ADDRESS_CHANGED
 from raft_exporter.health.checks.volume import CAUSES, without_volume
-from raft_exporter.health.inputs.sidecar_status import SidecarStatus
+from raft_exporter.health.moment.writes import Obstacle
 from raft_exporter.health.pipeline import HealthChecks
 from raft_exporter.health.problems.problem import Problem
+from raft_exporter.health.verdict.standing import Standing
 from raft_exporter.health.verdict.verdict import Verdict
-from raft_exporter.health.voters.standing import Standing
 
+_FAILED: Final = {Sight.DOWN, Sight.GONE, Sight.FROZEN, Sight.STALLED}
+_BEHIND: Final = {Entries.CATCHING_UP, Entries.NOT_GROWING}
 _NO_ANSWER: Final = {Reason.REFUSED, Reason.SILENT_FOR_ALL, Reason.HEARD_BY_OTHERS, Reason.BAD_ANSWER}
 
 
@@ -77,9 +80,9 @@ class RestartQuestion:
         The sign counts at once, before its ticket is due. If a sidecar has stopped, its last report and its
         ticket still count.
         """
-        recent = self.verdict.vote.recent
+        recent = self.verdict.reports.recent
         reports = without_volume({**self.state.reports.latest(), **recent}.values())
-        tickets = (each for each in self.verdict.problems if each.cause in CAUSES and not each.disabled)
+        tickets = (each for each in self.verdict.problems if each.cause in CAUSES)
         return {
             *(peer for peer, each in reports.items() if ADDRESS_CHANGED.name not in each.assessment.disabled),
             *(each.peer for each in tickets if each.peer not in recent),
@@ -91,19 +94,35 @@ class RestartQuestion:
 
         The server may still help to commit, as behind a firewall that spares the open connections.
         """
-        vote, member = self.verdict.vote, self.state.members[self.peer]
-        received = vote.fresh.get(self.peer)
-        contact = received.members.get(self.peer) if received else None
-        works = contact is not None and not contact.unanswered and bool(vote.process_runs(self.peer))
+        reports, member = self.verdict.reports, self.state.members[self.peer]
         # The server answers its own sidecar, which therefore needs the failed links of the others.
-        is_unreachable = self.peer in self.health.findings.links.diagnosis.incoming
+        is_unreachable = self.peer in self.verdict.moment.links.incoming
         looks_dead = is_unreachable or member.detected.reason in _NO_ANSWER
-        return works and looks_dead and not vote.is_down(self.peer)
+        return reports.answers_own_sidecar(self.peer) and looks_dead and not reports.is_down(self.peer)
 
-    def worded(self, problem: Problem, sidecar: SidecarStatus | None = None) -> Problem:
-        """Return a problem with its texts. ``sidecar`` replaces this sidecar's status and wording."""
-        others = [each.present for each in (*self.verdict.problems, *self.verdict.pending)]
-        return worded(problem, self.state, sidecar or self.health.sidecar, others, writes=self.verdict.writes)
+    @property
+    def raft_works(self) -> bool | None:
+        """Whether writes work by Raft's own state. A failing write probe alone must not allow a restart."""
+        obstacle = self.verdict.moment.writes.obstacle
+        if obstacle in {Obstacle.PROBES_FAIL, Obstacle.PROBES_LATE, Obstacle.ONE_PROBE_FAILS}:
+            return True
+        is_unclear = self.verdict.writes_may_stop or obstacle is Obstacle.MOST_EXPIRED
+        return None if is_unclear else self.verdict.writes
+
+    @property
+    def is_proven_lost(self) -> bool:
+        """Whether ``peer`` is part of no working majority, because each one has a sidecar that sees it fail.
+
+        Its own sidecar must not contradict. A voter that a follower can't reach may still work with the
+        leader. So a follower's sidecar counts only if it has no leader, or if the leader's agrees.
+        """
+        witnesses = self.verdict.moment.witnesses
+        views = witnesses.views_of(self.peer)
+        claims = {node for node, view in views.items() if view.sight in _FAILED or view.entries in _BEHIND}
+        if self.peer in views and self.peer not in claims:
+            return False
+        proofs = {node for node in claims if witnesses.seen[node].leader in {None, "", self.peer, *claims}}
+        return len(set(witnesses.voters) - proofs) < majority(len(witnesses.voters))
 
 
 def first_with(restart: Restart, problems: Iterable[Problem]) -> Problem | None:

@@ -7,7 +7,8 @@ connections from the others, and has the proofs of ``voter_proofs.py``. ``restar
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from typing import Final, NamedTuple
 
-from raft_exporter.cluster.reports import ReceivedReport
+from raft_exporter.cluster.observation import Sight
+from raft_exporter.health.advice.probation import AFTER_RESTART, gaps_of, probations
 from raft_exporter.health.advice.restart_question import RestartQuestion
 from raft_exporter.health.advice.voter_proofs import Lack, VoterProofs
 from raft_exporter.health.alerts.gravity import Gravity
@@ -15,9 +16,8 @@ from raft_exporter.health.checks.causes import ACCEPT_SIZE
 from raft_exporter.health.checks.check import Restart
 from raft_exporter.health.checks.needs import LOGS
 from raft_exporter.health.inputs.signs import Failure, signs_of
-from raft_exporter.health.voters import participation
-from raft_exporter.health.voters.dropouts import AFTER_RESTART, has_dropped_out, probations
-from raft_exporter.health.voters.standing import UNKNOWN_LOG, Absence, Standing
+from raft_exporter.health.observing import participation
+from raft_exporter.health.verdict.standing import UNKNOWN_LOG, Absence, Standing
 
 REPAIR_FIRST: Final = "Repair that first: raft-exporter health shows how."
 _CANT_CONNECT: Final = "can't connect to the Raft port of any other server"
@@ -51,7 +51,7 @@ def quorum_remains(asked: RestartQuestion) -> Iterator[str]:
     needed = quorum.quorum if asked.is_any_repair else max(quorum.quorum, expected - 1)
     if len(counting) >= needed:
         yield from _missing_evidence(asked, counting, needed, quorum.quorum)
-    elif state.node.id in asked.health.findings.links.diagnosis.outgoing:
+    elif state.node.id in asked.verdict.moment.links.outgoing:
         yield f"This node {_CANT_CONNECT}. Ask the sidecar of another node."
     else:
         yield from dict.fromkeys(doubt.sentence for doubt in doubts.values())
@@ -142,7 +142,7 @@ def _without_proof(asked: RestartQuestion, doubted: Collection[str]) -> dict[str
 
     def doubt(lack: Lack) -> _Doubt:
         if lack is Lack.WRITE and outage is not None:  # the cluster is not idle: no client can write
-            return _Doubt(f"{asked.worded(outage).title} {REPAIR_FIRST}", has_step=True)
+            return _Doubt(f"{outage.title} {REPAIR_FIRST}", has_step=True)
         return _Doubt(proofs.sentence(lack, lacking), needs_write=lack is Lack.WRITE, has_step=True)
 
     return {peer: doubt(lack) for peer, lack in lacking.items()}
@@ -153,23 +153,24 @@ def _named_by_page(asked: RestartQuestion) -> dict[str, _Doubt]:
 
     A voter that was only down, and has returned, keeps its short wait.
     """
-    told = (alert for received in asked.verdict.vote.recent.values() for alert in received.assessment.told)
-    named = {
-        peer for alert in told if alert.gravity >= Gravity.AT_RISK for peer in (alert.peer, *alert.missing)
-    }
+    pages = (
+        each.opened for each in asked.verdict.writer.second.alerts if each.opened.gravity >= Gravity.AT_RISK
+    )
+    named = {peer for page in pages for peer in (page.peer, *page.missing)}.intersection(asked.others)
+    last_gaps = {peer: gaps_of(asked.verdict.past, peer, [asked.peer, *asked.others])[-1:] for peer in named}
     return {
         peer: _Doubt(
             f"{asked.state.name_of(peer)} has failed, and its page is still open.", ends_by_itself=True
         )
-        for peer in named.intersection(asked.others)
-        if has_dropped_out(_witnesses(asked), peer)
+        for peer, gaps in last_gaps.items()
+        if any(not gap.is_restart for gap in gaps)
     }
 
 
 def _present_doubt(asked: RestartQuestion, other: str) -> str:
     """Return what is wrong with the voter ``other`` now, as the rest of a sentence. Empty if nothing is."""
     voters, member = asked.verdict.voters, asked.state.members[other]
-    evidence, at_fault = member.evidence, asked.health.findings.links.diagnosis.outgoing
+    evidence, at_fault = member.evidence, asked.verdict.moment.links.outgoing
     if other in at_fault:
         return _CANT_CONNECT
     if voters[other].standing is not Standing.COUNTS and voters[other] != UNKNOWN_LOG:
@@ -180,7 +181,7 @@ def _present_doubt(asked: RestartQuestion, other: str) -> str:
         return "has a certificate on its Raft port that the probes do not trust"
     if evidence.portless and member.has_silent_sidecar:
         return "has no port to probe, and its sidecar does not answer"
-    remaining = asked.verdict.vote.cannot_connect(other) - {asked.peer, *at_fault}
+    remaining = asked.verdict.reports.cannot_connect(other) - {asked.peer, *at_fault}
     cut_off = {voter for voter in remaining if voters[voter].takes_part}
     return f"is unreachable from {asked.state.names_of(cut_off)}" if cut_off else ""
 
@@ -197,29 +198,17 @@ def _has_odd_certificate(asked: RestartQuestion, other: str) -> bool:
 def _with_problem(asked: RestartQuestion) -> dict[str, _Doubt]:
     """Return the members with a problem whose check says that they do not count."""
     return {
-        problem.peer: _Doubt(asked.worded(problem).summary)
+        problem.peer: _Doubt(problem.summary)
         for problem in reversed(asked.verdict.problems)
-        if problem.check.restart is Restart.NOT_COUNTED and problem.blames_member and not problem.disabled
+        if problem.check.restart is Restart.NOT_COUNTED and problem.blames_member
     }
-
-
-def _witnesses(asked: RestartQuestion) -> list[ReceivedReport]:
-    """Return the reports that count as evidence of the voters' restarts and dropouts.
-
-    The last report of a sidecar that has stopped counts too: the death of a witness repairs nothing. The
-    sidecars of non-voters do not count, because the quorum needs none of their links. Nor does the sidecar of
-    a voter that can't open connections, to which all others seem to drop out.
-    """
-    reports: Mapping[str, ReceivedReport] = {**asked.state.reports.latest(), **asked.verdict.vote.recent}
-    at_fault = asked.health.findings.links.diagnosis.outgoing
-    return [reports[each] for each in (asked.peer, *asked.others) if each in reports and each not in at_fault]
 
 
 def _on_probation(asked: RestartQuestion) -> dict[str, _Doubt]:
     """Return the voters that have not kept up for long enough since a restart or a dropout."""
     state, voters = asked.state, [asked.peer, *asked.others]
     doubts = {}
-    for peer, probation in probations(_witnesses(asked), voters, asked.now).items():
+    for peer, probation in probations(asked.verdict.past, voters).items():
         what = "has just restarted" if probation.seconds == AFTER_RESTART else "has dropped out recently"
         sentence = f"{state.name_of(peer)} {what}, and must first keep up for {probation.seconds:g} s."
         doubts[peer] = _Doubt(sentence, ends_by_itself=True)
@@ -237,10 +226,10 @@ def _missing_evidence(
     state, health = asked.state, asked.health
     # A voter whose lag is unknown may be behind, and so does not count. That rule applies only while writes
     # may work: while they are blocked, there are no new entries that the voter could miss.
-    may_write = asked.verdict.writes.inference.work is not False
-    without_log = [voter for voter in counting if health.log.behind.get(voter) is None and may_write]
+    may_write = asked.raft_works is not False
+    without_log = [voter for voter in counting if health.trends.log.behind.get(voter) is None and may_write]
     if len(counting) - len(without_log) < needed:
-        lacks_source = LOGS in health.missing_sources
+        lacks_source = LOGS in health.missing_sources(asked.verdict)
         how = " Run raft-exporter doctor to see why." if lacks_source else " Ask again in a few seconds."
         yield f"The sidecar can't see the log of {state.names_of(without_log)}, so it may be behind.{how}"
     elif health.sidecar.uses_reports and not _are_connected(asked, counting, quorum):
@@ -257,7 +246,12 @@ def _are_connected(asked: RestartQuestion, voters: Sequence[str], quorum: int) -
     node included, whether they work. For example, with a quorum of 2, it is enough that n1's sidecar knows
     the state of n2.
     """
-    return any(len(asked.verdict.vote.known_to(voter).intersection(voters)) >= quorum for voter in voters)
+    seen = asked.verdict.moment.witnesses.seen
+    for voter in asked.verdict.reports.credible.keys() & seen.keys() & set(voters):
+        known = {peer for peer, view in seen[voter].members.items() if view.sight is not Sight.UNKNOWN}
+        if len({voter, *known}.intersection(voters)) >= quorum:
+            return True
+    return False
 
 
 def unchecked_links(asked: RestartQuestion) -> str:
@@ -279,6 +273,7 @@ def unchecked_links(asked: RestartQuestion) -> str:
     if state.node.id in others:
         return ""  # this sidecar probes the links from its own node, which stays
     keep_up = all(
-        participation.stores_entries(state.members[other], asked.health.log, asked.now) for other in others
+        participation.stores_entries(state.members[other], asked.health.trends.log, asked.now)
+        for other in others
     )
     return "" if keep_up and leader in others else f"Reports are turned off, {assumption}"

@@ -86,7 +86,7 @@ class VoterProofs:
     def _weigh(self, peer: str) -> Lack | None:
         """Record the proofs of a voter, and return the first one that it lacks."""
         state, now = self._asked.state, self._asked.now
-        received = self._asked.verdict.vote.recent.get(peer)
+        received = self._asked.verdict.reports.recent.get(peer)
         if received is None:
             # The death of a sidecar must not turn a no into a yes. A voter that never had one still counts.
             had_sidecar = peer in state.reports.latest() or state.members[peer].has_sidecar
@@ -105,7 +105,7 @@ class VoterProofs:
             return Lack.REQUEST
         # A later failure refutes the proof. But the leader may be its cause, and must be able to restart.
         verdict = self._asked.verdict
-        fails = peer in verdict.vote.cannot_forward() and self._asked.peer != verdict.leader
+        fails = verdict.reports.cannot_forward(peer) and self._asked.peer != verdict.leader
         return Lack.FORWARDING if fails else None
 
     def _about(self, peers: Collection[str]) -> TemplateContext:

@@ -5,16 +5,11 @@ But such an old sample would keep an alert open for minutes after the repair, an
 So the rules ignore old samples while another sidecar reports a repair.
 """
 
-from collections.abc import Iterable
 from enum import IntEnum
-from math import inf
 
-from raft_exporter.cluster.states import NEVER
-from raft_exporter.health.alert_timers import PAGE_RANGE
-from raft_exporter.health.checks.check import SETTLES_IN, HealthCheck, Key
+from raft_exporter.health.checks.check import HealthCheck
 from raft_exporter.health.checks.quorum import QUORUM_AT_RISK
-from raft_exporter.health.problems.consequences import CAUSES, CONSEQUENCES
-from raft_exporter.health.verdict.verdict import Verdict
+from raft_exporter.health.problems.consequences import CONSEQUENCES
 
 
 class Repair(IntEnum):
@@ -39,54 +34,3 @@ def ending_repair(check: HealthCheck) -> Repair | None:
     if check.name not in CONSEQUENCES:
         return None
     return Repair.TOLERANCE if check is QUORUM_AT_RISK else Repair.WRITES
-
-
-class Repairs:
-    """Remembers when this sidecar last saw each kind of repair.
-
-    A repair means that writes work, and that a problem has just ended at this or another sidecar. Only
-    problems that can explain other problems count, such as ``quorum_lost``.
-    """
-
-    def __init__(self) -> None:
-        self._seen_at = dict.fromkeys(Repair, NEVER)
-        self._tolerant_since = inf
-        """Since when the cluster has been able to tolerate a failure. Infinite while it can't.
-
-        The tolerance counts as a repair only after ``SETTLES_IN`` seconds: after an election, a voter counts
-        for some seconds even if the new leader can't reach it.
-        """
-
-    def update(self, verdict: Verdict, ended: Iterable[Key], now: float) -> None:
-        """Record a repair if the sidecars' verdict shows one.
-
-        ``ended`` are the problems that have ended lately at this sidecar.
-
-        A repair stays recorded even if a new problem begins. The recorded repair makes the Prometheus rules
-        ignore the last samples of sidecars that have gone silent. Without it, those old samples would raise
-        their alerts again.
-        """
-        reported = (key for each in verdict.vote.credible.values() for key in each.assessment.resolved)
-        has_ended = any(name in CAUSES for name, _ in (*ended, *reported))
-        self._tolerant_since = min(self._tolerant_since, now) if _has_tolerance(verdict) else inf
-        # ``alone`` means that this sidecar finds no majority, and lacks the others' reports. It then stops
-        # exporting the alerts about the cluster, so only the old samples of the silent sidecars can keep
-        # those alerts firing. A recorded repair would make the rules ignore those samples, so forget it.
-        if verdict.alone:
-            self._seen_at = dict.fromkeys(Repair, NEVER)
-        elif has_ended and verdict.writes.work:
-            self._seen_at[Repair.WRITES] = now
-            if now - self._tolerant_since >= SETTLES_IN:
-                self._seen_at[Repair.TOLERANCE] = now
-
-    def recent(self, now: float) -> Repair | None:
-        """Return the best repair of the last ``PAGE_RANGE`` seconds, or None.
-
-        After that time, the rules have no sample from before the repair.
-        """
-        return max((repair for repair, at in self._seen_at.items() if now - at < PAGE_RANGE), default=None)
-
-
-def _has_tolerance(verdict: Verdict) -> bool:
-    is_doubted = any(each.check is QUORUM_AT_RISK for each in (*verdict.problems, *verdict.pending))
-    return bool(verdict.quorum and verdict.quorum.failure_tolerance) and not is_doubted

@@ -1,20 +1,31 @@
-"""One open alert, as a series of ``raft_cluster_alert``. ``open_alerts.py`` decides which ones exist.
+"""Turns the open alerts into the series of ``raft_cluster_alert``, and rates how much the sidecar knows.
 
-The metrics and the direct alerts to Alertmanager both read these series. ``weight.py`` explains their value.
+A sidecar that is alone can't know whether it is cut off. Its series are suspicions, and Prometheus decides.
+The metrics and the direct alerts to Alertmanager both read these series.
 """
 
+from collections.abc import Iterable, Mapping
 from typing import Final, NamedTuple
 
 from msgspec.structs import replace
 
-from raft_exporter.cluster.evidence import Told
-from raft_exporter.cluster.state import ClusterState
-from raft_exporter.cluster.states import NEVER
+from raft_exporter.health.alert_timers import PAGE_RANGE
+from raft_exporter.health.alerts.gravity import Gravity
+from raft_exporter.health.alerts.open_alerts import Alert, Labels
+from raft_exporter.health.alerts.repair import Repair
 from raft_exporter.health.alerts.weight import TextRank, Weight
 from raft_exporter.health.alerts.witness import Witness
-from raft_exporter.health.checks.writes_unknown import OWN_PROBE_FAILS, WRITES_UNKNOWN
-from raft_exporter.health.problems.problem import OpenedAlert, Phase, Problem
-from raft_exporter.health.verdict.vote import is_most
+from raft_exporter.health.checks.node import NODE_ISOLATED, TEST_ALERT
+from raft_exporter.health.moment.writes import WORKING
+from raft_exporter.health.outages import BETWEEN_OUTAGES
+from raft_exporter.health.past import Topic
+from raft_exporter.health.playback import Second
+from raft_exporter.health.problems.of_writes import CONFIRMED
+from raft_exporter.health.problems.problem import Phase, Problem
+from raft_exporter.health.texts.held_stops import held_stops_of, with_held_stops
+from raft_exporter.health.texts.resolution import resolution_of
+from raft_exporter.health.texts.wording import Writer
+from raft_exporter.health.write_sentences import NO_ALL_CLEAR
 
 LABEL_LENGTH: Final = 200
 """The maximum length of a label value, in characters.
@@ -23,34 +34,20 @@ A value above the limit of a scrape job makes the whole scrape fail.
 """
 LAST_STEP: Final = "Run raft-exporter health on a host of the cluster to see the present state."
 """The advice in an alert whose problem has ended. The dashboards recognize such an alert by this text."""
+_JUDGES: Final = Witness.MOST_REPORTS
 
 
 class AlertSeries(NamedTuple):
-    """An open alert. It can outlast its problem, and is then "held".
+    """An open alert as this sidecar exports it. Times are seconds of its observed clock."""
 
-    All times are seconds of the sidecar's monotonic clock.
-    """
-
-    told: Told
-    """What identifies the alert, and how grave its problem was when it began."""
     problem: Problem
-    """The problem whose texts the alert shows at present, with the labels that the alert had at its start."""
+    """The problem that has opened the alert, with the present texts."""
     weight: Weight
-    """The value of the series: how much this sidecar knows, and how good its text is."""
     since: float
-    """When the sidecar began to export the series."""
-    fired_at: float
-    """When the problem last fired. The time stands still while the series outlasts its problem."""
-    held_until: float = NEVER
-    """Until when the sidecar surely exports the series, unless an override mutes it."""
-    ends_at: float = NEVER
-    """When the sidecar stops exporting the series, if nothing else happens."""
-    began_in_doubt: bool = False
-    """Whether it may be unsent: it began alone, as or beside a suspicion, or beside a lost quorum."""
-    outweighed_at: float = NEVER
-    """For such an alert: when a graver one was last open, which may have suppressed it."""
-    was_found_here: bool = False
-    """Whether this sidecar has ever found the problem itself."""
+    held_until: float
+    """Until when the alert surely stays open, unless an override mutes it."""
+    missing: tuple[str, ...] = ()
+    worsened: bool = False
     resolution: str = ""
     """The text for the resolved notification. Empty if there is none yet."""
 
@@ -60,99 +57,134 @@ class AlertSeries(NamedTuple):
         return self.problem.phase is Phase.RESOLVED
 
     @property
-    def is_of_lone_sidecar(self) -> bool:
-        """Whether this sidecar found no working majority, and too few others reported to confirm that."""
-        return self.weight.level < Witness.STARTING
-
-    @property
-    def opened(self) -> OpenedAlert:
-        """What the event log keeps of the alert."""
-        return OpenedAlert(self.problem.title, tuple(self.told.missing), self.told.worsened)
-
-    def renewed(self, problem: Problem, level: Witness, now: float) -> AlertSeries:
-        """Return the series with the texts of a problem that fires ``now``.
-
-        The labels stay. With different ones, it would be a new alert, and Alertmanager would send it again.
-        An alert that was once more than a suspicion has been sent, and does not become one again.
-        """
-        first = self.problem
-        return self._replace(
-            told=replace(self.told, is_suspicion=self.told.is_suspicion and is_suspected(problem, level)),
-            problem=replace(
-                problem, missing_ids=first.missing_ids, peer_label=first.peer_label, name=first.name
-            ),
-            weight=Weight(level, TextRank.of(problem)),
-            fired_at=now,
-            was_found_here=self.was_found_here or problem.own,
-        )
-
-    def continued(self, problem: Problem, level: Witness, now: float) -> AlertSeries:
-        """Return the series with the texts of another check's problem, which has the same diagnosis."""
-        first = self.problem
-        return self.renewed(
-            replace(problem, check=first.check, peer=first.peer, part_of=problem.key), level, now
-        )
-
-    def ended(self) -> AlertSeries:
-        """Return the series as it is exported after its problem has ended.
-
-        The alert still fires. So the series keeps its title, but its advice becomes ``LAST_STEP``.
-
-        The series also gets a lower value. The alert rule takes its text from the sidecar with the highest
-        value, and should prefer a sidecar that still has the problem.
-        """
-        text = self.problem.text if self.has_ended else _if_it_persists(self.problem)
-        problem = replace(self.problem, phase=Phase.RESOLVED, text=text, step=LAST_STEP)
-        return self._replace(problem=problem, weight=Weight(self.weight.level, TextRank.ENDED))
+    def is_suspicion(self) -> bool:
+        """Whether Prometheus decides if the alert fires."""
+        return (self.weight.level or 0) <= Witness.ALONE
 
 
-def is_suspected(problem: Problem, level: Witness) -> bool:
-    """Return whether Prometheus lets a better informed sidecar overrule the alert of a problem."""
-    return level < Witness.STARTING or problem.check is WRITES_UNKNOWN
+def witness_of(second: Second, *, is_member: bool = True) -> Witness:
+    """Return the value of ``raft_cluster_witness``.
 
-
-def is_sent_directly(series: AlertSeries, state: ClusterState) -> bool:
-    """Return whether this sidecar sends a series directly to Alertmanager, without Prometheus.
-
-    Usually, only the sidecars that have found a problem send it. They know its details, and Alertmanager
-    keeps only the text that it got last. There are three special cases:
-
-    - If no sidecar can tell whether a problem has ended (it is "unverified"), each sidecar sends it.
-    - A problem that this sidecar only suspects is sent only if no other sidecar has ever answered. Without
-      Prometheus, nothing would overrule a wrong suspicion.
-    - ``writes_unknown`` is sent only if the sidecars of most voters have that problem. If its cause is this
-      sidecar's write probe, it counts as a suspicion.
+    On slow links, each lone sidecar sees a leader now and then. That must not overrule the others.
+    But a single second without proof does not make a sidecar alone.
     """
-    problem = series.problem
-    is_only_sidecar = all(member.sidecar_at == NEVER for member in state.members.values())
-    if problem.cause is OWN_PROBE_FAILS:
-        return is_only_sidecar
-    if problem.check is WRITES_UNKNOWN:
-        return state.knows_members and is_most(len(problem.sidecars), len(state.members.voters))
-    if series.is_of_lone_sidecar:
-        is_mere_isolation = not problem.sidecars
-        return is_only_sidecar and not (is_mere_isolation or series.has_ended)
-    # At its very end, each sidecar may have known the problem only from the others' reports.
-    if series.has_ended and series.was_found_here:
-        return True
-    # ``own`` means that this sidecar has found the problem itself, and ``sidecars`` are those that have voted
-    # for it. The two can differ, because a vote for ``quorum_lost`` can count as a vote for ``no_leader``. So
-    # ``no_leader`` can fire although no sidecar has found it itself. The sidecars that have voted for it must
-    # then send it.
-    return problem.own or state.node.id in problem.sidecars or problem.phase is Phase.UNVERIFIED
+    if not is_member:
+        return Witness.NO_MEMBER
+    moment, alone = second.moment, second.past.of(Topic.UNPROVEN).at_least(CONFIRMED)
+    can_judge = alone.calm >= BETWEEN_OUTAGES or (moment.is_proven and moment.hears_most)
+    if moment.witnesses.voters and can_judge:
+        return Witness.STARTING if moment.is_in_doubt else _JUDGES
+    return Witness.ALONE
 
 
-def _if_it_persists(problem: Problem) -> str:
-    """Return the text for an outage's alert that is still exported after the outage has ended.
+def repair_of(second: Second) -> Repair | None:
+    """Return the value of ``raft_cluster_repair``, which ends the alerts of sidecars that have died.
 
-    The text is the beginning of the advice, in case writes still fail. If an outage comes and goes, its only
-    page can be sent during a pause, with this text. So the text must still say what to do. The text has as
-    many whole sentences as fit into one label. For other problems, the text is empty.
+    If nothing has ended lately, those alerts are about something else, and must stay.
     """
-    if not problem.check.is_about_writes:
-        return ""
-    # The advice for an unverified problem needs no such prefix. It already begins with a condition, such as
-    # "Check whether the problem persists. If it does:".
-    condition = "" if problem.phase is Phase.UNVERIFIED else "If writes still fail: "
-    sentences, end, _ = f"{condition}{problem.step} "[:LABEL_LENGTH].rpartition(". ")
-    return f"{sentences}{end}".strip()
+    moment, past = second.moment, second.past
+    troubles = (
+        past.of(Topic.IN_DOUBT),
+        past.of(Topic.AT_RISK),
+        *(past.of(Topic.OUT, each) for each in moment.sights),
+    )
+    has_ended = any(not each.is_true and each.calm < PAGE_RANGE for each in troubles)
+    if not has_ended or moment.writes.work not in WORKING or moment.writes.obstacle:
+        return None
+    return Repair.WRITES if past.of(Topic.AT_RISK).calm < BETWEEN_OUTAGES else Repair.TOLERANCE
+
+
+def sent_directly(series: Iterable[AlertSeries], second: Second) -> list[AlertSeries]:
+    """Return the alerts for Alertmanager. Prometheus judges a suspicion, unless this is the only sidecar."""
+    return [each for each in series if not each.is_suspicion or second.moment.is_only_sidecar]
+
+
+def next_series(
+    exported: Mapping[Labels, AlertSeries], writer: Writer, witness: Witness
+) -> dict[Labels, AlertSeries]:
+    """Return the series by the labels of their alerts. ``exported`` are those of the last second.
+
+    An alert whose problem has ended does not begin here, because a person may never have heard of it.
+    """
+    series, second = {}, writer.second
+    for alert in second.alerts:
+        before, level = exported.get(alert.labels), _level(alert, writer, witness)
+        is_needed = alert.needed_at == second.now
+        if is_needed and alert.latest in second.problems and level:
+            if before or (alert.latest.is_due and writer.knows(alert.opened)):
+                series[alert.labels] = _present(alert, before, level, writer)
+        elif before and (witness > Witness.ALONE or alert.opened.local or alert.opened.check.is_about_writes):
+            series[alert.labels] = _outlasting(before, alert, writer)
+        elif (
+            is_needed
+            and witness is _JUDGES
+            and _has_lost_witness(alert, second)
+            and writer.knows(alert.opened)
+        ):
+            problem = writer.unverified(alert.latest)
+            series[alert.labels] = _series(alert, problem, Weight(witness, TextRank.OUTDATED), writer)
+    return series
+
+
+def _has_lost_witness(alert: Alert, second: Second) -> bool:
+    """Return whether the only sidecar that has seen the fault is silent, or can't tell any more."""
+    return alert.latest.local is not None and alert.latest not in second.problems
+
+
+def _series(alert: Alert, shown: Problem, weight: Weight, writer: Writer) -> AlertSeries:
+    """Return a series with the labels of an alert, and the texts of the problem that is ``shown``."""
+    opened, now = alert.opened, writer.second.now
+    return AlertSeries(
+        replace(shown, check=opened.check, peer=opened.peer, name=writer.name_of(opened)),
+        weight,
+        writer.observed(alert.since),
+        writer.observed(now + alert.stays_for(now)),
+        opened.missing,
+        alert.worsened,
+    )
+
+
+def _present(alert: Alert, before: AlertSeries | None, level: Witness, writer: Writer) -> AlertSeries:
+    inputs = writer.inputs
+    stops = held_stops_of(inputs.state, inputs.now, inputs.sidecar.unix_time)
+    series = _series(
+        alert, with_held_stops(writer.worded(alert.latest), stops), Weight(level, TextRank.PRESENT), writer
+    )
+    if before:  # with another name, it would be a new alert
+        series = series._replace(problem=replace(series.problem, name=before.problem.name))
+    # An alert that may give way to a new one ends without a delay, and so needs its last message now.
+    if alert.opened.gravity is Gravity.MAY_STOP:
+        return series._replace(resolution=NO_ALL_CLEAR)
+    is_replaced = alert.own_at < writer.second.now and level is _JUDGES
+    return (
+        series._replace(resolution=resolution_of(alert, writer))
+        if is_replaced or alert.opened.check is TEST_ALERT
+        else series
+    )
+
+
+def _level(alert: Alert, writer: Writer, witness: Witness) -> Witness | None:
+    """Return the level with which this sidecar raises an alert. None if it leaves that to the others."""
+    problem = alert.latest
+    if problem.local:
+        # Alertmanager sends only the first text, and only a sidecar that sees the fault has its details.
+        return _JUDGES if writer.details_of(problem) else None
+    if problem.check is NODE_ISOLATED:
+        return _JUDGES if problem.peer == writer.own else None
+    if witness is Witness.ALONE:
+        can_suspect = alert.opened.check.meaning.claims_no_majority or alert.opened.gravity is Gravity.UNKNOWN
+        if can_suspect:
+            return witness
+        return _JUDGES if alert.is_proven and alert.opened.check.affects_writes else None
+    return witness if alert.is_proven else None
+
+
+def _outlasting(before: AlertSeries, alert: Alert, writer: Writer) -> AlertSeries:
+    """Return a series whose problem is not present. A repeated notification must not repeat its old step."""
+    second, level = writer.second, None if before.is_suspicion else before.weight.level
+    held = before._replace(held_until=writer.observed(second.now + alert.stays_for(second.now)))
+    if alert.needed_at == second.now and level:
+        return held._replace(weight=Weight(level, TextRank.OUTDATED))
+    rank = TextRank.REPAIRED if second.moment.writes.work in WORKING else TextRank.ENDED
+    problem = replace(before.problem, phase=Phase.RESOLVED, text="", step=LAST_STEP)
+    return held._replace(problem=problem, weight=Weight(level, rank), resolution=resolution_of(alert, writer))

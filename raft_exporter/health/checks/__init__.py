@@ -1,7 +1,7 @@
 """The list of all health checks.
 
-A check is a condition on the evidence of one sidecar, with its texts and its alert. ``problems/findings.py``
-runs the checks. The alert rules, metrics, API, status page and commands are made from this list.
+A check is a kind of problem, with its texts and its alert. ``health/problems`` finds the problems.
+The alert rules, metrics, API, status page and commands are made from this list.
 """
 
 from typing import Final

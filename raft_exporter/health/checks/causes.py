@@ -18,9 +18,8 @@ from raft_exporter.health.checks.check import Cause, CheckInput
 from raft_exporter.health.history.log_lag import CATCH_UP_TIME
 from raft_exporter.health.inputs.signs import CHECK_VOLUME, MEANINGS, NO_INIT, Failure, signs_of
 from raft_exporter.health.inputs.templates import IF_SAFE
-from raft_exporter.health.voters import participation
-from raft_exporter.health.voters.cause_signs import without_name_server
-from raft_exporter.health.voters.standing import REJOIN_TIME, Absence
+from raft_exporter.health.observing import participation
+from raft_exporter.health.observing.cause_signs import without_name_server
 
 SEE_LOG: Final = "Run raft-exporter doctor on {member} to see the log."
 """The advice in an alert if the cause of the problem is unknown."""
@@ -215,7 +214,6 @@ NOT_FOLLOWING: Final = Cause(
     "not_following",
     f"{_SEE_LOGS} Then check the network between them, and check for overload.",
     "{member} {is} not following the leader.",
-    settles_in=REJOIN_TIME,
 )
 """The cause for a member that does not follow the leader, if no evidence shows why."""
 CATCHING_UP: Final = (BEHIND, LOG_UNKNOWN, SNAPSHOT, SNAPSHOT_LOOP)
@@ -233,7 +231,7 @@ OFFLINE: Final = (
 )
 """The causes of a member that is offline. :func:`why_offline` returns all except ``STARTING``."""
 LOST: Final = (*OFFLINE, *CATCHING_UP, FULL_DISK, DISK_WAS_FULL, NO_ENTRIES, CRASHES, NOT_FOLLOWING)
-"""The causes that :func:`why_lost` can return."""
+"""The causes of a member that the cluster can't rely on."""
 
 _BY_REASON: Final = {
     Reason.REFUSED: REFUSED,
@@ -336,8 +334,7 @@ def _after_last_pod(inputs: CheckInput) -> list[str]:
     hosts = {member.server.id: host_of(member.server.address) for member in inputs.state.members.voters}
     ordered = sorted(hosts, key=lambda peer: (len(hosts[peer]), hosts[peer]), reverse=True)
     last = [*takewhile(lambda peer: (peer, Sign.UNRESOLVED) in inputs.signs, ordered)]
-    has_quorum = inputs.quorum is not None and not inputs.quorum.lost
-    return last if has_quorum and len(hosts) - len(last) >= FAULT_TOLERANT else []
+    return last if inputs.voter_input.any_leader and len(hosts) - len(last) >= FAULT_TOLERANT else []
 
 
 def _is_replaced(inputs: CheckInput, peer: str) -> bool:
@@ -347,8 +344,7 @@ def _is_replaced(inputs: CheckInput, peer: str) -> bool:
     The cluster must also have a quorum, because the step is to remove the old member, and only a leader can
     do that.
     """
-    quorum = inputs.quorum
-    is_surplus = quorum is not None and not quorum.lost and quorum.voters > inputs.state.roster.size
+    is_surplus = bool(inputs.voter_input.any_leader) and len(inputs.voters) > inputs.state.roster.size
     return is_surplus and (peer, Sign.REPLACED) in inputs.signs and inputs.state.members[peer].is_voter
 
 
@@ -419,11 +415,6 @@ def may_lead(inputs: CheckInput, peer: str) -> bool:
     return not participation.any_log_changed(inputs.voter_input, since)
 
 
-def why_not_following(inputs: CheckInput, peer: str) -> Cause:
-    """Return why a member that may be running does not follow the leader."""
-    return MOVED if new_address(inputs, peer) else observed(inputs, peer) or NOT_FOLLOWING
-
-
 def why_behind(inputs: CheckInput, peer: str) -> Cause | None:
     """Return why a member that has returned is still behind. None if it has caught up since its return."""
     log = inputs.trends.log
@@ -442,56 +433,3 @@ def why_behind(inputs: CheckInput, peer: str) -> Cause | None:
     if member.log_grew_after > inputs.now - back_for:
         return SNAPSHOT_LOOP
     return SNAPSHOT if member.detected.reason is Reason.INSTALLING_SNAPSHOT else BEHIND
-
-
-def of_disk(inputs: CheckInput, peer: str) -> Cause | None:
-    """Return the cause if a member's disk is full, or was full and the member has stored no entry since."""
-    if peer in inputs.faults.full_disk:
-        return FULL_DISK
-    return DISK_WAS_FULL if (peer, Sign.DISK_WAS_FULL) in inputs.signs else None
-
-
-def why_lost(inputs: CheckInput, peers: Collection[str]) -> dict[Cause | None, list[str]]:
-    """Return the ids of these missing voters, grouped by their cause. The key None means no known cause."""
-    found: dict[Cause | None, list[str]] = {}
-    for peer in sorted(peers, key=inputs.name):
-        found.setdefault(_why_lost(inputs, peer), []).append(peer)
-    return found
-
-
-def _why_lost(inputs: CheckInput, peer: str) -> Cause | None:
-    """Return the cause for one missing voter. None if no known cause fits."""
-    member, absence = inputs.state.members[peer], inputs.voters[peer].absence
-    if peer in inputs.voter_input.unlisted:
-        return UNLISTED
-    if inputs.state.is_starting(peer, inputs.now):
-        return STARTING
-    # A voter that keeps going offline usually has the absence ``REPEATED``. It does not if all other voters
-    # have gone offline too, because ``standing.py`` takes that for rolling restarts. But a rolling restart
-    # never loses the quorum. So while the quorum is lost, such a voter counts as crashing anyway.
-    crashes = member.is_flapping(inputs.now) and inputs.quorum is not None and inputs.quorum.lost
-    # A server that is sealed or outside the cluster waits for an operator, whatever has stopped it before. So
-    # such a server does not get the cause ``CRASHES``.
-    waits = inputs.state.is_sealed(peer, inputs.now) or observed(inputs, peer) in of_failure(
-        Failure.MEMBERSHIP
-    )
-    if (crashes or absence is Absence.REPEATED) and not waits:
-        return CRASHES
-    if absence is Absence.NOT_FOLLOWING:
-        return why_not_following(inputs, peer)
-    if absence is Absence.CATCHING_UP:
-        return None if member.removed else why_behind(inputs, peer)
-    if member.detected.state in {State.OFFLINE, State.RECOVERING}:
-        cause = why_offline(inputs, peer)
-        is_down = cause in {REFUSED, STOPPED_AFTER_STALL}
-        return FULL_DISK if is_down and peer in inputs.faults.full_disk else cause
-    return _why_lost_while_running(inputs, peer)
-
-
-def _why_lost_while_running(inputs: CheckInput, peer: str) -> Cause | None:
-    if may_lead(inputs, peer):
-        return MAY_LEAD
-    if cause := of_disk(inputs, peer):
-        return cause
-    is_online = inputs.state.members[peer].detected.state is State.ONLINE
-    return NO_ENTRIES if is_online and peer in inputs.faults.without_entries else None

@@ -23,8 +23,6 @@ from raft_exporter.health.checks.check import (
 from raft_exporter.health.inputs.certificates import CertificateFile, Purpose
 
 _RAISE_AFTER: Final = 60.0
-_TURN: Final = 10.0
-"""Seconds by which each sidecar reports a CA later than the sidecar before it, in the order of their ids."""
 
 _RENEW_CLIENT: Final = (
     "Renew the certificate on {member}, and on each host with a copy (raft-exporter setup --replace tls). "
@@ -51,10 +49,6 @@ _MONITORING_CA: Final = Cause(
     "certificates from the new CA.",
     "The CA for the monitoring is due for replacement.",
 )
-_URGENT: Final = {
-    cause: replace(cause, name=f"{cause.name}_urgent") for cause in (_CLUSTER_CA, _MONITORING_CA)
-}
-"""The causes for a CA's last days. So a ticket about a later CA on another host can't hide an earlier one."""
 
 _SERVERS: Final = "clients can't connect to the servers"
 _SERVERS_AND_RAFT: Final = "the servers can't connect to each other, and clients can't connect to them"
@@ -86,27 +80,16 @@ def _sidecar_certificate(inputs: CheckInput) -> Iterator[Finding]:
 
 
 def _authority(inputs: CheckInput, files: Sequence[CertificateFile]) -> Iterator[Finding]:
-    """Yield a finding about the CA in ``files``, unless another sidecar already reports it.
-
-    All hosts have the same CA, so all sidecars notice its expiry at the same moment. They take turns to get
-    one ticket: n1 reports it after 60 s. n2 would after 70 s, but has n1's report by then.
-    """
-    now, certificate = inputs.sidecar.unix_time, files[0].certificate
+    """Yield a finding about the CA in ``files``."""
+    now = inputs.sidecar.unix_time
     of_cluster = [each for each in files if each.key not in _MONITORING]
     cause = _CLUSTER_CA if of_cluster else _MONITORING_CA
-    if inputs.sidecar.limits.is_certificate_due(certificate.unix_end - now, certificate.lifetime):
-        cause = _URGENT[cause]
-    for peer, received in inputs.voter_input.credible.items():
-        if (SIDECAR_CERTIFICATE.name, peer, cause.name) in received.report.causes:
-            return
     servers = _SERVERS_AND_RAFT if inputs.sidecar.profile.raft_uses_api_certificate else _SERVERS
     first, *more = dict.fromkeys(_MONITORING.get(each.key, servers) for each in files)
     effects = " ".join([f"Without a valid CA, {first}.", *(f"Also, {each}." for each in more)])
-    turn = sum(peer < (inputs.state.node.id or "") for peer in inputs.state.members)
     yield Finding(
         cause=cause,
         detail=f"{(of_cluster or files)[0].when(now)} {effects}",
-        raise_after=_RAISE_AFTER + turn * _TURN,
     )
 
 
@@ -121,7 +104,7 @@ SIDECAR_CERTIFICATE: Final[HealthCheck] = HealthCheck(
     step=_RENEW_CLIENT,
     condition=_sidecar_certificate,
     subject=Subject.NODE,
-    causes=(_SERVED, _SERVED_EXPIRED, *_URGENT, *_URGENT.values()),
+    causes=(_SERVED, _SERVED_EXPIRED, _CLUSTER_CA, _MONITORING_CA),
     detection=CheckDetection(ends_with_sidecar=True, may_lack_id=True),
     delivery=CheckDelivery(is_shared=True),
 )

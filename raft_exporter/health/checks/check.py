@@ -5,37 +5,27 @@ A :class:`HealthCheck` describes one kind of problem. Its condition reads a :cla
 A :class:`Need` is evidence without which a check can't detect its problem.
 """
 
-from collections.abc import Callable, Iterable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass
 from enum import Enum, StrEnum, auto
 from functools import cached_property
-from typing import Final, NamedTuple, TypeAlias
+from typing import NamedTuple, TypeAlias
 
 from msgspec import Struct
 
 from raft_exporter.cluster.evidence import NodeStatus
 from raft_exporter.cluster.leadership import Leadership
 from raft_exporter.cluster.member import Member
+from raft_exporter.cluster.observation import SidecarObservation
 from raft_exporter.cluster.state import ClusterState
-from raft_exporter.cluster.states import NEVER, State
+from raft_exporter.cluster.states import State
 from raft_exporter.cluster.thresholds import Thresholds
 from raft_exporter.health.history.trends import Trends
-from raft_exporter.health.history.write_record import WriteRecord
 from raft_exporter.health.inputs.sidecar_status import SidecarStatus
 from raft_exporter.health.inputs.templates import TemplateContext
-from raft_exporter.health.voters.cause_signs import ObservedSigns, all_signs
-from raft_exporter.health.voters.failure_tolerance import Quorum, quorum_of
-from raft_exporter.health.voters.standing import Absence, MemberFaults, Voter
-from raft_exporter.health.voters.voter_input import VoterInput
+from raft_exporter.health.observing.cause_signs import ObservedSigns, all_signs
+from raft_exporter.health.observing.voter_input import VoterInput
 from raft_exporter.health.write_sentences import WriteEffect, joined
-
-_NO_FAULTS: Final = MemberFaults()
-
-SETTLES_IN: Final = 10.0
-"""Seconds for which a new cause must last before it replaces the cause of a firing problem.
-
-While a server starts or is unsealed, it passes through several causes within this time.
-"""
 
 Key: TypeAlias = tuple[str, str]
 """Identifies a problem: the name of its check, and the id of its member (empty for the whole cluster)."""
@@ -94,32 +84,9 @@ class CheckInput:
     state: ClusterState
     now: float
     voter_input: VoterInput
-    """The members, the leader and the reports, in the form that ``health/voters`` reads."""
+    """The members, the leader and the reports, in the form that ``health/observing`` reads."""
     sidecar: SidecarStatus
     trends: Trends
-    writes: WriteRecord
-    voters: Mapping[str, Voter]
-    """For each voter, by id: whether the cluster can rely on it.
-
-    A voter that the cluster has removed stays in this mapping until it is replaced.
-    """
-    faults: MemberFaults = _NO_FAULTS
-    commits_nothing: bool = False
-    """Whether this node leads and can't commit: the check ``commit_stalled`` fired at the last update."""
-    outage_is_named: bool = False
-    """Whether a check already reports an outage.
-
-    That is so if the previous verdict had a problem during which writes fail, or may fail, such as
-    ``quorum_lost``.
-    """
-    other_outage_at: float = NEVER
-    """When a check other than ``leader_unresponsive`` last reported that writes fail, or may fail."""
-    outage_page_at: float = NEVER
-    """When the page about an outage was last open. That page outlasts its problem by a minute."""
-    doubts_writes: bool = False
-    """Whether the check ``writes_unknown`` fired at the last update, and had an alert."""
-    was_unresponsive: bool = False
-    """Whether the check ``leader_unresponsive`` fired for this node at the last update."""
 
     @cached_property
     def status(self) -> NodeStatus | None:
@@ -137,11 +104,6 @@ class CheckInput:
         return self.voter_input.leader
 
     @cached_property
-    def quorum(self) -> Quorum | None:
-        """The quorum, or None if the members are unknown."""
-        return quorum_of(self.voter_input, self.voters)
-
-    @cached_property
     def failing(self) -> dict[str, Member]:
         """The members that are not online, by id, except those whose address a replacement has taken over."""
         members = self.state.members
@@ -152,28 +114,20 @@ class CheckInput:
         }
 
     @cached_property
-    def absent(self) -> dict[str, Absence]:
-        """The voters that are missing, by id, each with the kind of its absence."""
-        return {peer: voter.absence for peer, voter in self.voters.items() if voter.absence}
+    def voters(self) -> list[str]:
+        """The ids of the voters."""
+        return [member.server.id for member in self.state.members.voters]
 
     @cached_property
-    def is_whole(self) -> bool:
-        """Whether the members are known, all are online, and no voter is missing."""
-        return self.state.knows_members and not self.failing and not self.absent
+    def others(self) -> dict[str, SidecarObservation]:
+        """What each other sidecar observes at present, by the id of its node."""
+        row = self.state.observations.row(self.now + self.state.paused_for)
+        return {node: each.seen for node, each in row.items() if each.is_fresh and node != self.state.node.id}
 
     @property
     def is_never_initialized(self) -> bool:
         """Whether the server says that it is new, and this sidecar has never known it as a member."""
         return is_never_initialized(self.state, self.sidecar, self.now)
-
-    def is_refuted(self, peer: str) -> bool:
-        """Return whether a voter takes part in the cluster, although it is ``offline`` or ``stalled`` here.
-
-        For example, a firewall rejects this sidecar's probes, but the voter still stores new log entries.
-        """
-        voter = self.voters.get(peer)
-        has_failed = self.state.members[peer].detected.state in {State.OFFLINE, State.STALLED}
-        return has_failed and voter is not None and voter.takes_part
 
     def name(self, peer: str) -> str:
         """Return the name of a member, or of this node."""
@@ -195,12 +149,6 @@ class Cause(Struct, frozen=True):
     """
     summary: str = ""
     """What is wrong, more precisely than the summary of the check."""
-    blocks_writes: bool | None = True
-    """Whether this cause proves that writes through most servers fail.
-
-    Only checks about failing writes use it. True: it proves that. False: it does not. None: it proves that
-    only if the sidecars of most voters report the problem.
-    """
     effect: WriteEffect | None = None
     """The usual effect of this cause on writes. None: that of the check applies."""
     restart_helps: bool = True
@@ -215,14 +163,8 @@ class Cause(Struct, frozen=True):
 
     For example, a follower can't forward requests. The ticket names the leader, which works.
     """
-    settles_in: float = SETTLES_IN
-    """Seconds for which this cause must last before it replaces the cause of a problem that already fires."""
     is_recovery: bool = False
-    """Whether this cause is a normal part of a member's return, such as installing a snapshot.
-
-    A problem keeps its earlier cause during such a return, for up to ``CATCH_UP_TIME``. For example, n2 was
-    down, and installs a snapshot after its start. The problem's cause is then still that n2 was down.
-    """
+    """Whether this cause is a normal part of a member's return, such as installing a snapshot."""
 
 
 class Finding(NamedTuple):
@@ -236,11 +178,6 @@ class Finding(NamedTuple):
     """The id of the member that the finding is about. Empty for the cluster.
 
     A check of the node can leave it empty too: the id of the node is filled in later.
-    """
-    since: float | None = None
-    """When the condition became true, if the check knows that.
-
-    None: the time counts from the first update at which the condition was true.
     """
     raise_after: float | None = None
     """Seconds until the problem fires. None: the ``raise_after`` of the check applies."""
@@ -256,12 +193,6 @@ class Finding(NamedTuple):
 
     For example, a voter that is catching up gets more time. A problem that fires is not affected.
     """
-    is_recovering: bool = False
-    """Whether the members that the finding names answer again.
-
-    The problem then keeps the longer of its old and its new ``extra_wait``. Otherwise, the return of a member
-    could shorten the wait, and so fire the alert.
-    """
     cause: Cause | None = None
     detail: str = ""
     """Further sentences for the text of a notification. The notification's title omits them."""
@@ -271,8 +202,6 @@ class Finding(NamedTuple):
     """Sentences that replace the summary of the cause: why each member is missing, or which links fail."""
     specific_step: str = ""
     """The advice that replaces that of the cause or the check, as for members with different causes."""
-    diagnosis: str = ""
-    """The name of a fault that causes findings of several checks, and gives them all the same first step."""
 
 
 class Need(Struct, frozen=True):
@@ -300,31 +229,15 @@ class CheckDetection(Struct, frozen=True, kw_only=True):
 
     needs: tuple[Need, ...] = ()
     """The evidence without which a sidecar can't detect the problem, such as each member's log index."""
-    can_tell: Callable[[CheckInput, Finding], bool] | None = None
-    """Returns whether the sidecar has the evidence that would show the end of an earlier finding.
+    can_tell: Callable[[CheckInput], bool] | None = None
+    """Returns whether the sidecar has the evidence that would show the fault.
 
-    A condition also becomes false if its evidence disappears. For example, n2's log was stalled, and then no
-    source reports that log any more. This function then returns False, and the problem keeps firing as
-    "unverified".
-
-    ``needs`` is too coarse for this decision. It describes the evidence for the whole check, but a finding
-    depends only on the evidence about one member and one cause.
-    """
-    one_sidecar: bool = False
-    """Whether the report of one sidecar is enough for an alert, because the others can't detect the problem.
-
-    That sidecar is usually the leader's, or the one at an end of a broken connection.
+    A condition also becomes false if its evidence disappears. Its problem then stays, as "unverified".
     """
     of_leader: bool = False
     """Whether the election of a new leader resolves the problem.
 
     That is true of a problem that is about the leader, or that only the leader's sidecar detects.
-    """
-    complete_relayed: Callable[[Finding, str | None, Trends], Finding] | None = None
-    """Adds members or details to a finding that this sidecar knows only from the reports of others.
-
-    A report has only the member and the cause. The further arguments are the id of the agreed leader, and
-    this sidecar's histories.
     """
     ends_with_sidecar: bool = False
     """Whether the problem ends as soon as the sidecar that has found it stops reporting it.
@@ -341,7 +254,7 @@ class CheckDetection(Struct, frozen=True, kw_only=True):
 
 
 class CheckMeaning(Struct, frozen=True, kw_only=True):
-    """What the problem of a check means for the cluster. The vote and the mutes depend on it.
+    """What the problem of a check means for the cluster. The gravity and the mutes depend on it.
 
     By default, the problem has nothing to do with the quorum or with a maintenance, like an expiring token.
     """
@@ -376,20 +289,6 @@ class CheckMeaning(Struct, frozen=True, kw_only=True):
     """
     about_voters: bool = False
     """Whether this is a check of the whole cluster whose findings name the missing voters."""
-    is_stall: bool = False
-    """Whether the problem is a hung member.
-
-    Such a member can look online to a sidecar that can't see the member's main loop.
-    """
-    ends_start_wait: bool = False
-    """Whether a new sidecar stops waiting for the cluster's start if this problem fires at another one.
-
-    A new sidecar keeps its problems pending for a while, because the whole cluster may still be starting. A
-    sidecar at which the problem fires has already waited that long, so the new one need not wait again.
-
-    All checks that affect writes have this effect anyway. The flag is for other checks, such as
-    ``peer_offline``.
-    """
     member_is_out: bool = False
     """Whether the member with this problem does no work for the cluster.
 
@@ -422,7 +321,7 @@ class CheckDelivery(Struct, frozen=True, kw_only=True):
 class HealthCheck(Struct, frozen=True, kw_only=True):
     """A kind of problem. It fires when its condition has been true for ``raise_after`` seconds.
 
-    A simple check needs only the nine fields without a default. The three groups at the end are for checks
+    A simple check needs only its ``condition``, and the fields without a default. The three groups at the end are for checks
     that need a special data source, that concern the quorum or a maintenance, or whose alert ends in an
     unusual way.
     """
@@ -439,8 +338,11 @@ class HealthCheck(Struct, frozen=True, kw_only=True):
     It has no default, because a forgotten rule would allow a restart that causes an outage.
     """
     subject: Subject = Subject.CLUSTER
-    condition: Callable[[CheckInput], Iterable[Finding]]
-    """Yields a finding for each member that has the problem, or one finding for the cluster or the node."""
+    condition: Callable[[CheckInput], Iterable[Finding]] | None = None
+    """For a fault that only single sidecars see: yields a finding for each member, or one for the node.
+
+    None if the problem follows from the observations of all sidecars. ``health/problems`` then finds it.
+    """
     raise_after: Callable[[Thresholds], float]
     """Returns the seconds for which the condition must be true. See :func:`after` and :func:`seconds`."""
     show_pending: bool = False
@@ -491,14 +393,6 @@ class HealthCheck(Struct, frozen=True, kw_only=True):
         """Return the first thing that the operator should do for this cause, with placeholders filled in."""
         return about.step(self.abandoned_step if abandoned else (cause or self).step)
 
-    def blocks_writes(self, cause: Cause | None) -> bool | None:
-        """Return whether the problem, with this cause, proves that writes through most servers fail.
-
-        The result None means that one sidecar's finding is not enough. The problem is then a proof only if
-        the sidecars of most voters find it.
-        """
-        return self.affects_writes and (cause is None or cause.blocks_writes)
-
     @property
     def affects_writes(self) -> bool:
         """Whether writes fail, or may fail, while this check fires."""
@@ -510,17 +404,17 @@ class HealthCheck(Struct, frozen=True, kw_only=True):
         return self.affects_writes or self.meaning.doubts_writes
 
     @property
+    def is_muted_by_maintenance(self) -> bool:
+        """Whether a restart can cause the problem, and writes go on meanwhile."""
+        return self.meaning.caused_by_restart and not self.affects_writes
+
+    @property
     def waits_for_restart(self) -> bool:
         """Whether a problem of this check delays its notification while its members may only be restarting.
 
         The delay is ``cluster.restart_time``.
         """
         return self.meaning.caused_by_restart and not (self.affects_writes or self.meaning.counts_restarts)
-
-    @property
-    def needs_one_sidecar(self) -> bool:
-        """Whether one sidecar is enough to raise the alert, because the others can't detect the problem."""
-        return self.detection.one_sidecar or self.subject is Subject.NODE
 
 
 def after(multiple: float) -> Callable[[Thresholds], float]:
@@ -534,8 +428,3 @@ def after(multiple: float) -> Callable[[Thresholds], float]:
 def seconds(number: float) -> Callable[[Thresholds], float]:
     """Return a ``raise_after`` function for a fixed delay, which does not depend on Raft's timeouts."""
     return lambda _: number
-
-
-def recovery_time(thresholds: Thresholds) -> float:
-    """Return the seconds from the first answer of a member that was offline until it is online."""
-    return thresholds.rise_span + thresholds.suspect_after

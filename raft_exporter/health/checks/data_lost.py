@@ -42,14 +42,11 @@ SHORT_LOG: Final = Cause("short_log", _SAVE_ON_ANY)
 
 
 def _data_lost(inputs: CheckInput) -> Iterator[Finding]:
-    state, loss = inputs.state, inputs.state.history.loss
+    loss = inputs.state.history.loss
     if loss is None:
         return
     finding = _short_log(inputs, loss) if loss.entries else _foreign_leader(inputs, loss)
-    if loss.is_witnessed:
-        yield finding._replace(since=loss.at)
-    else:
-        yield finding._replace(since=max(loss.at, state.started_at), raise_after=_HEAR_OTHERS)
+    yield finding if loss.is_witnessed else finding._replace(raise_after=_HEAR_OTHERS)
 
 
 def _short_log(inputs: CheckInput, loss: Loss) -> Finding:
@@ -93,7 +90,7 @@ DATA_LOST: Final = HealthCheck(
     step=_SAVE_ON_ANY,
     condition=_data_lost,
     causes=(FOREIGN_LEADER, SHORT_LOG),
-    detection=CheckDetection(one_sidecar=True),
+    detection=CheckDetection(),
     meaning=CheckMeaning(about_data=True),
     delivery=CheckDelivery(omits_writes_sentence=True),
 )

@@ -1,23 +1,20 @@
 """Says which evidence each health check needs, and whether this sidecar has it.
 
-Without its evidence, a check can't detect its problem. ``problems/cant_tell.py`` then lists the check as one
-without a result, so that the sidecar does not vote on it. ``doctor`` shows the advice from this module on how
+Without its evidence, a check can't detect its problem. ``doctor`` then shows the advice from this module on how
 to add the data source.
 """
 
 from collections.abc import Iterator
 from typing import Final
 
-from raft_exporter.cluster.evidence import ProbeKind, Role, Timer
+from raft_exporter.cluster.evidence import ProbeKind, Role, Timer, WriteResult
 from raft_exporter.cluster.member import Member
 from raft_exporter.cluster.node import Node
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import NEVER, Reason, State
-from raft_exporter.health.checks.check import CheckInput, Finding, Need
+from raft_exporter.health.checks.check import CheckInput, Need
 from raft_exporter.health.inputs.profile import Profile
 
-_SIDECAR_RESTARTS: Final = 15.0
-"""Seconds within which a sidecar that was restarted reports again."""
 _RECENT: Final = 30.0
 """Seconds for which evidence from a source counts as recent. Every source reports more often than that."""
 _PROBE_ALL: Final = "let the sidecar probe the Raft port of each member, with probe.tls if it uses TLS"
@@ -66,20 +63,9 @@ def _has_leaders_report(inputs: CheckInput) -> bool:
     )
 
 
-def has_lost_its_sidecar(state: ClusterState, leader: str | None, now: float) -> bool:
-    """Return whether the leader's sidecar has reported before, and is now silent for longer than a restart.
-
-    Only that sidecar notices that the leader hangs. To the others, such a cluster looks idle.
-    """
-    member = state.members.get(leader or "")
-    if member is None or member is state.own or member.sidecar_at == NEVER:
-        return False
-    return now - max(member.sidecar_at, state.woke_at) >= _SIDECAR_RESTARTS
-
-
 def _commits(inputs: CheckInput) -> bool:
     """Return whether the node reports its commits, or need not report them because it does not lead."""
-    return has_commits(inputs, Finding()) or not _leads(inputs)
+    return has_commits(inputs) or not _leads(inputs)
 
 
 def reports_timers(node: Node, now: float) -> bool:
@@ -90,8 +76,9 @@ def reports_timers(node: Node, now: float) -> bool:
 def _timers(inputs: CheckInput) -> bool:
     """Return whether the leader's sidecar has the commit times, or the latency of the write probes."""
     node = inputs.state.node
-    heard = has_timers(inputs, Finding()) if Timer.COMMIT in node.timers else reports_timers(node, inputs.now)
-    return heard or inputs.writes.probes.can_tell or not _leads(inputs)
+    heard = has_timers(inputs) if Timer.COMMIT in node.timers else reports_timers(node, inputs.now)
+    probe = inputs.sidecar.write_probe
+    return heard or (probe is not None and probe.result is not WriteResult.CANT_TELL) or not _leads(inputs)
 
 
 def _terms(inputs: CheckInput) -> bool:
@@ -118,12 +105,12 @@ def _certificates(inputs: CheckInput) -> bool:
     )
 
 
-def has_status(inputs: CheckInput, _: Finding) -> bool:
+def has_status(inputs: CheckInput) -> bool:
     """Return whether the node reports its status."""
     return inputs.status is not None
 
 
-def has_commits(inputs: CheckInput, _: Finding) -> bool:
+def has_commits(inputs: CheckInput) -> bool:
     """Return whether the node reports what it has stored and committed."""
     return inputs.status is not None and None not in {
         inputs.status.commit_index,
@@ -131,12 +118,12 @@ def has_commits(inputs: CheckInput, _: Finding) -> bool:
     }
 
 
-def has_timers(inputs: CheckInput, _: Finding) -> bool:
+def has_timers(inputs: CheckInput) -> bool:
     """Return whether a source that reports the duration of commits is up."""
     return reports_timers(inputs.state.node, inputs.now) or bool(inputs.state.inputs.up.get("observer"))
 
 
-def has_disk(inputs: CheckInput, _: Finding) -> bool:
+def has_disk(inputs: CheckInput) -> bool:
     """Return whether the sidecar can measure the node's disk."""
     return inputs.sidecar.free_disk is not None
 
@@ -210,7 +197,7 @@ DISK: Final = Need(
     "how full the node's disk is",
     "set node.data_dir or --data-dir, and let the sidecar's user enter the directories above it. The systemd "
     "unit hides /home, /root and /tmp (docs/installation.md)",
-    lambda inputs: has_disk(inputs, Finding()),
+    has_disk,
 )
 LEADERS_REPORT: Final = Need(
     "leaders_report",

@@ -11,6 +11,7 @@ from msgspec.structs import replace
 from raft_exporter.cluster.addresses import differ
 from raft_exporter.cluster.evidence import Role, Sign
 from raft_exporter.cluster.names import listed
+from raft_exporter.cluster.observation import Entries, SidecarObservation, Symptom
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import DOWN, Reason, State
 from raft_exporter.health.checks import causes, snapshots, volume
@@ -30,12 +31,11 @@ from raft_exporter.health.checks.check import (
     seconds,
 )
 from raft_exporter.health.checks.needs import DISK, SNAPSHOTS, has_disk, has_status
-from raft_exporter.health.history.log_lag import CAUGHT_UP
+from raft_exporter.health.history.log_lag import CAUGHT_UP, has_recent_log
 from raft_exporter.health.inputs.durations import expiry
 from raft_exporter.health.inputs.sidecar_status import CLOCK_DIFFERENCE, LoginFailure, SidecarStatus
 from raft_exporter.health.inputs.signs import NO_INIT, Failure, signs_of
 from raft_exporter.health.inputs.templates import IF_SAFE
-from raft_exporter.health.voters.standing import Absence, Standing
 
 _UNSAVED: Final = 100_000
 """The number of log entries since the last snapshot above which a node seems to take no snapshots.
@@ -51,14 +51,6 @@ _DATA_PARTS: Final = {
 }
 
 
-def _node_isolated(inputs: CheckInput) -> Iterator[Finding]:
-    if inputs.state.isolated and not inputs.state.was_removed:
-        term, before = inputs.status and inputs.status.term, inputs.state.node.leader_term
-        has_risen = term and before and term > before + 1
-        risen = f"Its term has risen from {before} to {term}, so it may force an election when it returns."
-        yield Finding(detail=causes.details(inputs, inputs.failing) or (risen if has_risen else ""))
-
-
 NODE_ISOLATED: Final = HealthCheck(
     name="node_isolated",
     alert="RaftNodeIsolated",
@@ -69,7 +61,6 @@ NODE_ISOLATED: Final = HealthCheck(
     solved="{member} could not reach a majority of the voters.",
     step="Check network and power: open the console of the other voters. If a host is off, {boot}. "
     "Otherwise, repair their network to {member}.",
-    condition=_node_isolated,
     subject=Subject.NODE,
     show_pending=True,
     detection=CheckDetection(ends_with_sidecar=True),
@@ -253,7 +244,7 @@ LOG_GROWING: Final = HealthCheck(
     causes=(snapshots.SNAPSHOTS_DELETED,),
     subject=Subject.NODE,
     detection=CheckDetection(
-        needs=(SNAPSHOTS,), can_tell=lambda inputs, _: _unsaved_entries(inputs) is not None
+        needs=(SNAPSHOTS,), can_tell=lambda inputs: _unsaved_entries(inputs) is not None
     ),
 )
 
@@ -406,11 +397,11 @@ _VOTES_WITHOUT_API: Final = Cause(
 
 
 def _votes_without_api(inputs: CheckInput) -> bool:
-    """Return whether this node counts as a voter, or leads, although its API refuses connections."""
-    voter = inputs.voters.get(inputs.state.node.id or "")
-    counts = voter is not None and voter.standing is Standing.COUNTS
-    takes_part = voter is not None and voter.takes_part and inputs.state.closed_api.takes_part(inputs.now)
-    return inputs.state.is_api_closed and (counts or takes_part)
+    """Return whether this node still works as a voter, or leads, although its API refuses connections."""
+    state, own = inputs.state, inputs.state.own
+    is_online = own is not None and own.is_voter and own.detected.state is State.ONLINE
+    has_log = own is not None and has_recent_log(own, inputs.now)
+    return state.is_api_closed and is_online and (has_log or state.closed_api.takes_part(inputs.now))
 
 
 _NAME_SERVER: Final = Cause(
@@ -501,10 +492,8 @@ def _may_lack_tokens(inputs: CheckInput) -> bool:
         return True
     # If the whole host has rebooted, this sidecar is new too, and does not know that its server was away. So
     # also ask whether another sidecar reports this server as catching up.
-    reported = (
-        voter for received in inputs.voter_input.credible.values() for voter in received.assessment.voters
-    )
-    return any(voter.peer == own and voter.absence == Absence.CATCHING_UP for voter in reported)
+    views = (seen.members[own] for seen in inputs.others.values() if own in seen.members)
+    return any(view.entries is Entries.CATCHING_UP for view in views)
 
 
 WHETHER_RESTORED: Final = (
@@ -616,7 +605,7 @@ _CONVERSION_TIME: Final = 3600.0
 
 def _is_unexplained(inputs: CheckInput, peer: str) -> bool:
     """Return whether the probes leave a member's state unknown, and no other check reports the reason."""
-    member, voter = inputs.state.members[peer], inputs.voters.get(peer)
+    member = inputs.state.members[peer]
     if member.detected.state is not State.UNKNOWN:
         return False
     if member.detected.reason not in {Reason.NO_EVIDENCE, Reason.BAD_ANSWER}:
@@ -626,7 +615,9 @@ def _is_unexplained(inputs: CheckInput, peer: str) -> bool:
     # ``peer_unreachable`` already reports a name that does not resolve, a loopback address, and a voter that
     # does not follow the leader.
     has_wrong_address = member.probe_sign is Sign.UNRESOLVED or peer in inputs.state.identities.at_loopback
-    if has_wrong_address or (voter is not None and voter.absence is Absence.NOT_FOLLOWING):
+    if has_wrong_address or any(
+        (peer, Symptom.NOT_FOLLOWING) in seen.signs for seen in inputs.others.values()
+    ):
         return False
     # If the member's API is down, the member's own sidecar reports that as ``source_down``.
     return not _reports_api_down(inputs, peer)
@@ -634,11 +625,9 @@ def _is_unexplained(inputs: CheckInput, peer: str) -> bool:
 
 def _reports_api_down(inputs: CheckInput, peer: str) -> bool:
     """Return whether the member's own sidecar has a ticket about its API, or is confirming one."""
-    received = inputs.state.reports.own_report(peer, inputs.state.thresholds, inputs.now)
-    return (
-        received is not None
-        and received.report.api_down
-        and (SOURCE_DOWN.name, peer) in {*received.report.checks, *received.assessment.confirming}
+    seen = inputs.others.get(peer, SidecarObservation())
+    return (peer, Symptom.API_LOST) in seen.signs and any(
+        each.check == SOURCE_DOWN.name for each in seen.faults
     )
 
 
@@ -730,7 +719,7 @@ CLOCK_DIFFERS: Final = HealthCheck(
     "certificates expire at the wrong time there.",
     condition=_clock_differs,
     subject=Subject.NODE,
-    detection=CheckDetection(can_tell=lambda inputs, _: bool(_other_clocks(inputs))),
+    detection=CheckDetection(can_tell=lambda inputs: bool(_other_clocks(inputs))),
 )
 OBSERVATIONS_DROPPED: Final = HealthCheck(
     name="observations_dropped",

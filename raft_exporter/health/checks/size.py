@@ -5,7 +5,6 @@ The roster (``cluster/roster.py``) says how many voters there should be. The che
 """
 
 from collections.abc import Iterator, Sequence
-from math import inf
 from typing import Final
 
 from raft_exporter.cluster.evidence import Sign
@@ -21,7 +20,6 @@ _NOT_PROMOTED: Final = Cause(
     "Check the autopilot state for the reason. A promotion needs recent contact (last_contact_threshold) and "
     "little lag (max_trailing_logs) for the whole server_stabilization_time.",
     "Autopilot is not promoting a server to voter.",
-    settles_in=_PROMOTION,
 )
 _SHRUNK: Final = Cause(
     "shrunk",
@@ -71,32 +69,24 @@ def _too_small(inputs: CheckInput) -> Iterator[Finding]:
     elif waiting:
         yield _after_promotion(inputs, waiting, inputs.about(*waiting).text("{member} {is} still waiting."))
     elif state.is_member and inputs.leader.exists and arriving.isdisjoint(may_vote):
-        # Yield nothing if another sidecar reports ``peer_offline`` for a failed voter that was removed: that
-        # problem already explains the missing voter. This sidecar may not find that problem itself. If it
-        # started after the removal, it knows only that the voter has left.
         failed = [peer for peer, seat in state.roster.vacancies.items() if seat.failed]
-        if any(_is_reported_offline(inputs, peer) for peer in failed):
-            return
         wait = _SHRINKING if voters >= FAULT_TOLERANT and not failed else None
         if reason := _why_more(voters, state.roster):
             yield Finding(raise_after=wait, cause=_SHRUNK, detail=_with_names(inputs, reason, non_voters))
 
 
-def _is_reported_offline(inputs: CheckInput, peer: str) -> bool:
-    reports = inputs.voter_input.reports_within(inputs.state.thresholds.gone_after).values()
-    return any(("peer_offline", peer) in received.report.checks for received in reports)
-
-
 def _after_promotion(inputs: CheckInput, waiting: Sequence[str], detail: str) -> Finding:
     """Return a finding that stays pending until autopilot has had time to promote the waiting servers."""
     is_new = any(inputs.now - inputs.state.members[peer].returned_at < _PROMOTION for peer in waiting)
-    return Finding(cause=_NOT_PROMOTED if waiting else None, extra_wait=inf if is_new else 0.0, detail=detail)
+    return Finding(
+        cause=_NOT_PROMOTED if waiting else None, extra_wait=_PROMOTION if is_new else 0.0, detail=detail
+    )
 
 
 def _with_names(inputs: CheckInput, expectation: str, non_voters: Sequence[str]) -> str:
     """Return the ``expectation``, then the non-voters, and the failed voters that were removed.
 
-    ``alerts/notifications.py`` puts the number of voters in front, because a finding outlasts its moment.
+    ``texts/wording.py`` puts the number of voters in front, because a finding outlasts its moment.
     """
     vacancies = inputs.state.roster.vacancies
     failed = [peer for peer, seat in vacancies.items() if seat.failed and peer not in non_voters]

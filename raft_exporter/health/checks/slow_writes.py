@@ -3,11 +3,10 @@
 Two measurements can raise the check: the latency of the write probes, and the leader's commit times.
 """
 
-from collections.abc import Iterator, Mapping
-from math import inf
+from collections.abc import Mapping
 from typing import Final
 
-from raft_exporter.cluster.evidence import Role, StepTimes
+from raft_exporter.cluster.evidence import StepTimes
 from raft_exporter.cluster.quorum import majority
 from raft_exporter.health.checks.check import (
     Cause,
@@ -19,9 +18,7 @@ from raft_exporter.health.checks.check import (
     Severity,
     seconds,
 )
-from raft_exporter.health.checks.needs import COMMIT_TIMES, LEADERS_REPORT, has_timers
-from raft_exporter.health.history.slow_writes import SLOW_FOR
-from raft_exporter.health.history.trends import Trends
+from raft_exporter.health.checks.needs import COMMIT_TIMES
 from raft_exporter.health.inputs.durations import briefly
 from raft_exporter.health.write_sentences import WriteEffect, joined
 
@@ -98,29 +95,6 @@ UNSTEADY: Final = Cause(
     "volume, or a burst of requests. A restart rarely helps.",
     effect=WriteEffect.UNSTEADY,
 )
-
-
-def _commit_slow(inputs: CheckInput) -> Iterator[Finding]:
-    """Yield a finding if the write probes or the leader's commits have been slow for a while.
-
-    Writes that are slow or blocked only now and then count if they fill three of fifteen minutes.
-
-    A sidecar that has lost the leader's reports does not judge by the probes. Its own link may be the only
-    slow one.
-    """
-    trends, probed = inputs.trends, inputs.trends.slow_writes
-    if probed.since is not None and LEADERS_REPORT.is_met(inputs):
-        yield explained(inputs, probed.latency, probed_latency(inputs))._replace(
-            since=probed.since, raise_after=0.0
-        )
-    elif (bad := trends.bad_time.slow_or_blocked).since is not None and LEADERS_REPORT.is_met(inputs):
-        detail = f"They were slow or blocked for {bad.in_words}."
-        yield Finding(since=bad.since, raise_after=0.0, cause=UNSTEADY, detail=detail)
-    # The commit times are up to a minute old, so check that this node still leads.
-    elif trends.slow_commits and inputs.state.role(inputs.now) is Role.LEADER:
-        finding = explained(inputs, trends.commit_time, trends.slow_commits)
-        is_covered = probed.is_covered(inputs.now - _COMMITS_SLOW_FOR)
-        yield finding._replace(extra_wait=inf if is_covered else 0.0)
 
 
 def probed_latency(inputs: CheckInput) -> str:
@@ -228,21 +202,6 @@ def _deciding_time(inputs: CheckInput, times: Mapping[str, float | None]) -> tup
     return (waited_for[0][0], [peer for _, peer in waited_for]) if waited_for else (None, [])
 
 
-def _with_leader(relayed: Finding, leader: str | None, _: Trends) -> Finding:
-    """Return a relayed finding with the leader, whom its cause names. Without a leader, it has no cause."""
-    return relayed._replace(members=(leader,)) if relayed.cause and leader else Finding()
-
-
-def _can_tell(inputs: CheckInput, finding: Finding) -> bool:
-    """Return whether the sidecar has a measurement that would show that writes are quick again."""
-    if (
-        inputs.trends.slow_writes.since is not None
-        or inputs.trends.bad_time.slow_or_blocked.since is not None
-    ):
-        return False  # the probes are still slow, and only the leader's report is missing
-    return inputs.writes.probes.can_tell or has_timers(inputs, finding)
-
-
 COMMIT_SLOW: Final = HealthCheck(
     name="commit_slow",
     alert="RaftCommitSlow",
@@ -254,14 +213,8 @@ COMMIT_SLOW: Final = HealthCheck(
     solved="Writes were slow.",
     step="Run raft-exporter doctor on the leader: it shows overload, limits and the server log. Then "
     "compare the disks of the leader and its followers with iostat -x 1.",
-    condition=_commit_slow,
-    causes=(*_BY_PLACE.values(), NETWORK, BUSY_LEADER, UNSTEADY),
     detection=CheckDetection(
-        one_sidecar=True,
-        needs=(COMMIT_TIMES,),
-        can_tell=_can_tell,
         of_leader=True,
-        complete_relayed=_with_leader,
-        warm_up=SLOW_FOR + 5,
+        needs=(COMMIT_TIMES,),
     ),
 )

@@ -73,10 +73,9 @@ class SlowFollowers:
                 lags = self._lags.setdefault(peer, deque(maxlen=_WINDOW))
                 lags.append(_Lag(self._second, behind, is_unexplained))
 
-    def slow_since(self, peer: str) -> float | None:
-        """Return since when a member lags, if it is behind now, and was for 75 of the last 150 s."""
-        seconds = [lag.second for lag in self._within(peer, _WINDOW) if lag.is_unexplained]
-        return seconds[0] if len(seconds) >= _TOO_LONG and seconds[-1] == self._second else None
+    def is_slow(self, peer: str) -> bool:
+        """Return whether a member was behind for 75 of the last 150 s."""
+        return sum(lag.is_unexplained for lag in self._within(peer, _WINDOW)) >= _TOO_LONG
 
     def recent_lag(self, peer: str) -> float | None:
         """Return a member's largest lag of the last 20 s, in seconds. None if it was not seen to lag."""

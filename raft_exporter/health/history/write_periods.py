@@ -54,25 +54,6 @@ def add_observed(periods: deque[WritePeriod], new: WritePeriod) -> None:
         periods.append(WritePeriod(last.end if new.work else max(new.start, last.end), new.end, new.work))
 
 
-def add_probed(periods: deque[WritePeriod], new: WritePeriod) -> None:
-    """Add a period that the write probes have measured. It usually extends the last one."""
-    last = periods[-1] if periods else None
-    if last is not None and last.work is new.work and new.start <= last.end and last.start <= new.end:
-        periods[-1] = WritePeriod(min(new.start, last.start), max(new.end, last.end), new.work)
-    else:
-        periods.append(new)
-
-
-def take_back(periods: deque[WritePeriod], since: float) -> None:
-    """Forget that writes worked after the Unix time ``since``."""
-    for position in reversed(range(len(periods))):
-        period = periods[position]
-        if period.end <= since:
-            break
-        if period.work:
-            periods[position] = WritePeriod(period.start, max(period.start, since), work=True)
-
-
 class Impact(NamedTuple):
     """When writes were blocked, and when that is unknown."""
 

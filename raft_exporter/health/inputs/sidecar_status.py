@@ -11,7 +11,7 @@ from msgspec import Struct
 
 from raft_exporter.cluster.evidence import Sign, WriteProbeState
 from raft_exporter.cluster.volume import MissingVolume
-from raft_exporter.health.inputs.certificates import Certificate, CertificateFile
+from raft_exporter.health.inputs.certificates import Certificate, CertificateFile, Purpose
 from raft_exporter.health.inputs.introduction import PresumedMember
 from raft_exporter.health.inputs.limits import DEFAULT_LIMITS, Limits
 from raft_exporter.health.inputs.profile import GO_SERVICE, Profile
@@ -129,6 +129,17 @@ class SidecarStatus(Struct, frozen=True):
         # An expired CA in the server's chain is a fault of the server's certificate, and not of a file.
         expired = (file for file in files if file.certificate.unix_end <= self.unix_time)
         return next((file for file in expired if not file.in_chain), None)
+
+    @property
+    def may_lack_renewed_ca(self) -> bool:
+        """Whether only the sidecar's copy of the CA may have expired. That gives the same TLS error."""
+        if self.api_certificate is not None and self.api_certificate.unix_end <= self.unix_time:
+            return False
+        return any(
+            file.purpose is Purpose.CA and not file.in_chain and file.certificate.unix_end <= self.unix_time
+            for file in self.certificate_files
+            if file.key.startswith(("node.", "probe."))
+        )
 
     @property
     def is_sealed(self) -> bool:

@@ -1,7 +1,7 @@
 """Says which problem explains which, because one fault usually fails several checks.
 
 The views group the problems of one incident by this table. An open alert covers the problems that its own
-problem explains (``alerts/gravity.py``).
+problem explains (``alerts/open_alerts.py``).
 """
 
 from collections.abc import Collection, Iterable, Sequence

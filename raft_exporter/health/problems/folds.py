@@ -8,10 +8,10 @@ from collections import defaultdict
 from collections.abc import Mapping, Sequence
 from typing import Final
 
-from raft_exporter.health.checks import causes, connections
+from raft_exporter.health.checks import causes
 from raft_exporter.health.checks.check import Key
 from raft_exporter.health.checks.leader import LEADER_UNRESPONSIVE, NO_LEADER
-from raft_exporter.health.checks.members import PEER_OFFLINE, PEER_UNREACHABLE
+from raft_exporter.health.checks.members import PEER_OFFLINE
 from raft_exporter.health.checks.node import DISK_FULL
 from raft_exporter.health.checks.quorum import QUORUM_AT_RISK
 from raft_exporter.health.problems.problem import Phase, Problem
@@ -20,7 +20,6 @@ RELATED: Final = "related"
 """Marks a folded problem that adds information to the problem that is shown for its incident."""
 REPEATED: Final = "repeated"
 """Marks a folded problem that only repeats the problem that is shown for its incident."""
-_OF_NETWORK: Final = (*connections.OF_NETWORK, connections.MAY_BLOCK_ELECTION)
 
 
 def folds_of(
@@ -36,8 +35,8 @@ def folds_of(
     requests, below ``no_leader``.
     """
     shown: dict[Key, Problem] = {}
-    folds = {each.key: REPEATED for each in problems if _is_other_end(each, problems)}
-    for problem in sorted((each for each in problems if each.key not in folds), key=_urgency):
+    folds = {}
+    for problem in sorted(problems, key=_urgency):
         first = shown.setdefault(incidents[problem.key], problem)
         if first is not problem:
             is_outdated = is_blocked and problem.check is QUORUM_AT_RISK
@@ -62,7 +61,7 @@ def repetitions(
     for problem in sorted(problems, key=lambda each: each.key in folds):
         if folds.get(problem.key) == REPEATED:
             continue
-        said, facts = named[incidents[problem.key]], _facts(problem.present)
+        said, facts = named[incidents[problem.key]], _facts(problem)
         if facts <= said or problem.summary in summaries:
             repeated.add(problem.key)
         said |= facts
@@ -80,27 +79,6 @@ def _urgency(problem: Problem) -> tuple[bool, ...]:
     return problem.muted, problem.phase is Phase.PENDING, not problem.pages, problem.part_of is not None
 
 
-def _is_other_end(problem: Problem, problems: Sequence[Problem]) -> bool:
-    """Return whether an unverified problem is about a broken link that another problem still proves.
-
-    Suppose that the link between n1 and n2 breaks, and then their sidecars lose contact too. n1's sidecar
-    can't verify that n2 still fails to reach n1. But it sees itself that n1 fails to reach n2.
-    """
-    if problem.check is not PEER_UNREACHABLE or problem.phase is not Phase.UNVERIFIED:
-        return False
-    return any(
-        other.check is PEER_UNREACHABLE
-        and other.phase is Phase.FIRING
-        and other.muted == problem.muted
-        and other.peer in problem.sidecars
-        and problem.peer in other.sidecars
-        for other in problems
-    )
-
-
 def _is_named(part: Problem, whole: Problem) -> bool:
     """Return whether the title of ``whole`` already names the member and the cause of ``part``."""
-    is_missing = part.check is PEER_OFFLINE and part.peer in whole.present.members
-    # A diagnosis of the network names all of its hosts, and each problem that it explains has the same one.
-    is_diagnosed = bool(part.present.specific_summary) and whole.present.cause in _OF_NETWORK
-    return is_missing or is_diagnosed or part.title in whole.title
+    return (part.check is PEER_OFFLINE and part.peer in whole.members) or part.title in whole.title

@@ -1,4 +1,4 @@
-"""The record of one problem. Checks, vote, ledger, advice and views all use this type."""
+"""A problem as people get it, with its texts. The alerts, the views and the restart advice use this type."""
 
 from collections.abc import Mapping, Sequence
 from enum import Enum, auto
@@ -17,26 +17,11 @@ class Phase(Enum):
     """Where a problem is in its life."""
 
     PENDING = auto()
-    """The condition is true, but has not been true for long enough to fire."""
+    """The fault exists, but has not lasted long enough to count."""
     FIRING = auto()
     UNVERIFIED = auto()
     """The problem was firing, and no sidecar can tell whether it has ended. Its alert keeps firing."""
     RESOLVED = auto()
-
-
-class WhyCantTell(Enum):
-    """Why a sidecar can't tell the result of a check."""
-
-    NO_SOURCE = auto()
-    """The sidecar has no data source for the check, and no open problem was found with such a source.
-
-    With this reason, the sidecar's report can still resolve a problem of the cluster or of a member.
-    """
-    WARMING_UP = auto()
-    """The sidecar has not watched for long enough, as after its start."""
-    SOURCE_LOST = auto()
-    """The sidecar has lost the data source that showed a problem that is still open."""
-    INTERNAL_ERROR = auto()
 
 
 class OpenedAlert(Struct, frozen=True, omit_defaults=True):
@@ -55,55 +40,25 @@ class OpenedAlert(Struct, frozen=True, omit_defaults=True):
 class Problem(Struct, frozen=True, kw_only=True):
     """A check that fails for a member, or for the cluster (``peer`` is empty).
 
-    Times are seconds of the sidecar's monotonic clock.
+    Times are seconds of the sidecar's observed clock.
     """
 
     check: HealthCheck
     peer: str = ""
     phase: Phase = Phase.FIRING
     since: float = 0.0
-    raise_after: float = 0.0
-    """Seconds for which the condition must be true before the problem fires."""
-
-    # The fields in this group hold what the check has found. ``Finding`` describes them.
+    active_in: float = 0.0
+    """The seconds until a pending problem fires."""
     cause: Cause | None = None
     members: Sequence[str] = ()
-    specific_summary: str = ""
-    specific_step: str = ""
-    diagnosis: str = ""
-    detail: str = ""
+    """The members that the texts are about."""
     abandoned: bool = False
-    latest: Problem | None = None
-    """This problem with its newest cause, while ``cause`` still has the previous one. Otherwise None.
-
-    When the check finds a new cause, ``cause_debounce.py`` keeps the previous one in ``cause`` until the new
-    one is stable. Notifications use the newest cause at once.
-    """
-
-    # The fields in this group are set when the sidecars vote on the problem (``verdict/vote.py``).
-    sidecars: frozenset[str] = frozenset()
-    """The ids of the members whose sidecars have found the problem."""
-    disabled: bool = False
-    """Whether all sidecars that have found the problem have turned its check off."""
-    own: bool = False
-    """Whether this sidecar has found the problem itself, and does not only know it from reports."""
-    missing_ids: tuple[str, ...] = ()
-    """For ``quorum_at_risk``: the voters that most of the ``sidecars`` name.
-
-    The alert has these ids in its label ``missing``.
-    """
-    leader: str = ""
-    """The id of the leader when the sidecars last agreed on the problem. Empty if there was none."""
+    """Whether a recovery with ``peers.json`` has left one of them out."""
     blocks_writes: bool | None = False
     """Whether the problem proves that writes through most servers fail. None: it only suggests that."""
 
-    cant_tell: WhyCantTell | None = None
-    """Why this sidecar can't tell whether the problem has ended. Set only in the phase ``UNVERIFIED``."""
-
-    # The fields in this group are for notifications. ``alerts/notifications.py`` sets them.
-    peer_label: str = ""
-    """The label ``peer`` of the alert. A node without an id gets the id that the other sidecars expect."""
     name: str = ""
+    """The name of ``peer``."""
     title: str = ""
     """The notification's title, with the effect, the members and the cause: all that a locked phone shows."""
     summary: str = ""
@@ -111,21 +66,15 @@ class Problem(Struct, frozen=True, kw_only=True):
     text: str = ""
     """What a notification says between its title and its advice: the details, and whether writes work."""
     effect: str = ""
-    """The sentence about writes, as the record of writes confirms it."""
+    """The sentence about writes."""
     step: str = ""
     """The advice in the notification: the first thing that the operator should do."""
+
     muted: bool = False
     waits_for: float = 0.0
     """The seconds until the problem notifies. It waits because its members may only be restarting."""
-    last_failure_at: float | None = None
-    """For a ``quorum_at_risk`` that rests only on past failures: when one of its voters last went offline.
-
-    Those voters work at present, but have gone offline too often to count. None for any other problem.
-    """
     part_of: Key | None = None
     """The problem that notifies in place of this one, because this one is its consequence or milder form."""
-
-    # The fields in this group are set by the ledger, which tracks each problem until it is resolved.
     alerts: Mapping[float, OpenedAlert] = {}
     """The problem's own alerts, by the time at which each began. Empty if another alert covers it."""
     resolved_at: float = 0.0
@@ -136,24 +85,6 @@ class Problem(Struct, frozen=True, kw_only=True):
     def key(self) -> Key:
         """The name of the check and the id of the member, which identify the problem at all sidecars."""
         return self.check.name, self.peer
-
-    @property
-    def present(self) -> Problem:
-        """This problem with its newest cause, even if ``cause_debounce.py`` still keeps the previous one."""
-        return self.with_cause_of(self.latest) if self.latest else self
-
-    def with_cause_of(self, other: Problem, latest: Problem | None = None) -> Problem:
-        """Return a copy of this problem with the cause, the members and the details of ``other``."""
-        return replace(
-            self,
-            cause=other.cause,
-            members=other.members,
-            specific_summary=other.specific_summary,
-            specific_step=other.specific_step,
-            diagnosis=other.diagnosis,
-            detail=other.detail,
-            latest=latest,
-        )
 
     @property
     def notifies(self) -> bool:

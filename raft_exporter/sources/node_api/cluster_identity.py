@@ -8,8 +8,9 @@ import asyncio
 from collections.abc import Callable, Iterable, Sequence
 from typing import Final
 
-from raft_exporter.cluster.evidence import MAX_ID, MAX_IDENTITY_IDS, ClusterIdentity
+from raft_exporter.cluster.evidence import ClusterIdentity
 from raft_exporter.cluster.known_identity import is_same
+from raft_exporter.cluster.limits import MAX_ID, MAX_IDENTITY_IDS
 from raft_exporter.cluster.states import NEVER
 from raft_exporter.runtime.errors import NodeError
 from raft_exporter.runtime.tasks import start_once

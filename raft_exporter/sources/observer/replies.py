@@ -7,7 +7,7 @@ from msgspec import Struct, json
 from raft_exporter.cluster.leadership import leadership
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import Reason, State
-from raft_exporter.health.alerts.effect import Effect
+from raft_exporter.health.verdict.effect import Effect
 from raft_exporter.sources.raft_stats import SUFFRAGES
 
 _SUFFRAGE_NAMES: Final = {suffrage: name for name, suffrage in SUFFRAGES.items()}

@@ -18,8 +18,8 @@ from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import NEVER
 from raft_exporter.config import DEFAULT_OBSERVER_SOCKET, Config
 from raft_exporter.config.addresses import parse_observer_listen
-from raft_exporter.health.alerts.effect import Effect
 from raft_exporter.health.checks import needs
+from raft_exporter.health.verdict.effect import Effect
 from raft_exporter.runtime import unix_socket
 from raft_exporter.runtime.errors import StartError, StreamError, system_reason
 from raft_exporter.runtime.logs import event

@@ -69,6 +69,8 @@ class FetchLoop(ABC):
         self.timing = timing
         self.calm = False
         """The result of ``ClusterState.is_calm``. The loop then fetches only every third report."""
+        self.has_log: Callable[[], bool] = lambda: True
+        """Returns whether this sidecar has that one's log. If not, it asks for the whole log."""
         self._take = take
         self._failures = 0
 

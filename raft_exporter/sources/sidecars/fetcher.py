@@ -35,7 +35,7 @@ from raft_exporter.sources.sidecars.other_scheme import OtherScheme
 from raft_exporter.sources.sidecars.passes import DIGEST_HEADER, PASS_HEADER
 from raft_exporter.sources.sidecars.proof import HEADER, OutgoingRequest, Secrets
 from raft_exporter.sources.sidecars.refusals import NoReportError, no_report
-from raft_exporter.sources.sidecars.report import MAX_BODY, Message, decode
+from raft_exporter.sources.sidecars.report import MAX_BODY, WHOLE_LOG, Message, decode
 from raft_exporter.sources.sidecars.trust import ReportTrust
 from raft_exporter.sources.sidecars.without_report import UNKNOWN_NODE, UnnamedNode, decode_unnamed
 
@@ -155,6 +155,7 @@ class ReportFetcher(FetchLoop):
         signed, required = self._signed_request(), self._trust.secrets is not None
         async with self._session.get(
             self.place.url + PATH,
+            params=None if self.has_log() else {WHOLE_LOG: "true"},
             headers=self._headers(signed),
             allow_redirects=False,
             timeout=aiohttp.ClientTimeout(total=patience, sock_connect=self.timing.connect),

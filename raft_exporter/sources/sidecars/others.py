@@ -13,6 +13,7 @@ from msgspec.structs import replace
 
 from raft_exporter.cluster.evidence import OtherReport, ProbeResult, Report
 from raft_exporter.cluster.leadership import leadership
+from raft_exporter.cluster.observation_log import only_of
 from raft_exporter.cluster.override import Override
 from raft_exporter.cluster.reports import MAX_REPORTERS
 from raft_exporter.cluster.state import ClusterState
@@ -126,6 +127,8 @@ class OtherSidecars:
 
     def report(self, report: Report | None, overrides: Sequence[Override]) -> bytes | None:
         """Return the body of this sidecar's report, or None while the node's id is unknown."""
+        if report and report.observations and self.trust.secrets is None:  # no reader would accept the others
+            report = replace(report, observations=only_of(report.observations, {report.reporter}))
         return None if report is None else own_report(report, overrides, self._token(), time.time())
 
     def with_address(self) -> Mapping[str, bool]:
@@ -177,7 +180,7 @@ class OtherSidecars:
 
     def _fetcher(self, peer: str, target: _Target) -> ReportFetcher:
         assert self._session is not None  # noqa: S101 - update() opens it first
-        return ReportFetcher(
+        fetcher = ReportFetcher(
             peer,
             target.place,
             self._timing(),
@@ -193,6 +196,8 @@ class OtherSidecars:
             ),
             trust=target.trust,
         )
+        fetcher.has_log = lambda: peer in self._state.observations.complete
+        return fetcher
 
     def _message(self, message: Message) -> None:
         if not self._state.is_foreign(message.report):

@@ -2,17 +2,10 @@
 
 :func:`encode` and :func:`decode` convert between that format and ``Report`` in ``cluster/evidence.py``, which
 explains the fields. The structs here add the limits for untrusted input, and appear in the OpenAPI document.
-Those of the assessment are derived from ``Assessment``, whose fields have their own limits.
+Those of the assessment and of the log of observations have their own limits.
 
-A report has its sidecar's direct evidence and its own conclusions. In general, it does not repeat the
-problems that the sidecars have agreed on. There are two exceptions:
-
-- Problems that were resolved lately, because another sidecar may have missed the evidence for that.
-- Problems that no sidecar can confirm any more, but whose end is not proven. A sidecar that restarts learns
-  of them in this way.
-
-A report has ages instead of timestamps, so that the clocks do not need to agree. Only overrides have
-timestamps.
+A report has evidence and observations, and no conclusions. It has ages instead of timestamps, so that the
+clocks do not need to agree. Only overrides have timestamps.
 """
 
 from collections.abc import Sequence
@@ -25,45 +18,47 @@ from msgspec import Meta, Struct
 from msgspec.structs import asdict, astuple, fields, replace
 
 from raft_exporter.cluster.evidence import (
-    MAX_ADDRESS,
-    MAX_ENTRIES,
-    MAX_ID,
-    MAX_VOTERS,
     Acceptance,
-    Address,
-    Age,
     Assessment,
     Configuration,
-    Count,
-    Id,
     MemberLog,
-    Name,
     Report,
-    ReportedAbsence,
-    ReportedGap,
     ReportedHistory,
     ReportedLog,
     ReportedMember,
     ReportedOverride,
     ReportedProofs,
     ReportedRoster,
-    ReportedVoter,
     Seat,
     Server,
     StepTimes,
     Suffrage,
-    Told,
-    UnverifiedProblem,
     WriteProbeState,
 )
+from raft_exporter.cluster.limits import (
+    MAX_ADDRESS,
+    MAX_ENTRIES,
+    MAX_ID,
+    MAX_VOTERS,
+    Address,
+    Age,
+    Count,
+    Id,
+    Name,
+)
 from raft_exporter.cluster.names import HOST_NAME
+from raft_exporter.cluster.observation import LogExcerpt, Position
+from raft_exporter.cluster.observation_log import only_of
 from raft_exporter.cluster.override import FORCED, MAX_SECONDS, MAX_TEXT, Override
 from raft_exporter.runtime.errors import ReportError
 from raft_exporter.runtime.secret import Secret
 from raft_exporter.runtime.text import is_text, version_or_empty
 from raft_exporter.sources.sidecars.proof import overrides_are_proved, prove_overrides
 
-VERSION: Final = 1
+VERSION: Final = 2
+"""A sidecar refuses any other version. 0.11.0 would take a report without conclusions for agreement."""
+WHOLE_LOG: Final = "whole_log"
+"""The query parameter that asks for the whole log of observations, and not only for its recent changes."""
 MAX_BODY: Final = 1024 * 1024
 """The maximum size of a report in bytes."""
 _MAX_AHEAD: Final = 86400.0
@@ -144,24 +139,13 @@ class _Member(Struct, rename={"peer": "id", **_SECONDS}):
     gone: bool = False
 
 
-class _Check(Struct, omit_defaults=True):
-    check: Id
-    peer: Name = ""
-    cause: Name = ""
-
-
 class _Muted(Struct):
     id: Id
     seconds: Annotated[float, Meta(ge=0, le=MAX_SECONDS)]
 
 
 _WIRE_NAMES: Final[dict[type[Struct], tuple[str, dict[str, str]]]] = {
-    ReportedVoter: ("_Voter", {"peer": "id"}),
     ReportedOverride: ("_Override", {"peer": "id"}),
-    UnverifiedProblem: ("_Problem", {}),
-    Told: ("_Told", {}),
-    ReportedAbsence: ("_Absence", {"peer": "id", **_in_seconds("age", "back_for")}),
-    ReportedGap: ("_Gap", {"peer": "id", **_in_seconds("age")}),
     WriteProbeState: ("_WriteProbe", _in_seconds("lasted", "worked", "took", "late")),
     StepTimes: ("_StepTimes", _in_seconds("store", "append", "to_leader")),
     Acceptance: ("_Acceptance", _in_seconds("age")),
@@ -171,7 +155,7 @@ _WIRE_NAMES: Final[dict[type[Struct], tuple[str, dict[str, str]]]] = {
         "_Assessment",
         {
             "database_size": "database_size_bytes",
-            **_in_seconds("uptime", "outage_age", "restart_time", "forwarded_age"),
+            **_in_seconds("uptime", "restart_time", "forwarded_age"),
         },
     ),
 }
@@ -221,16 +205,16 @@ _Overrides = Annotated[list[msgspec.Raw], Meta(max_length=MAX_ENTRIES)]
 
 
 class ReportDocument(Struct):
-    """The report that a sidecar shares with the others: its contacts, its node's state, its problems."""
+    """The report that a sidecar shares with the others: its contacts, its node's state, its observations."""
 
     version: int
     node: _Node
     members: Annotated[list[_Member], Meta(max_length=MAX_ENTRIES)]
     configuration: _Configuration | None = None
-    checks: Annotated[list[_Check], Meta(max_length=MAX_ENTRIES)] = []
-    """The active health checks of that sidecar."""
     assessment: _Assessment | None = None
-    """The reporting sidecar's conclusions besides ``checks``, such as which member is the leader."""
+    """What the sidecar knows about its node, its settings and its overrides."""
+    observations: LogExcerpt | None = None
+    """The recent changes in its log. Those of other sidecars count only in an authenticated response."""
     muted: Annotated[list[_Muted], Meta(max_length=MAX_ENTRIES)] = []
     """The members with an override that only this sidecar has."""
     muted_if_refused: Annotated[list[_Muted], Meta(max_length=MAX_ENTRIES)] = []
@@ -279,7 +263,6 @@ def encode(
     """
     encoded = _NO_OVERRIDES if token is None else msgspec.Raw(msgspec.json.encode(overrides[:MAX_ENTRIES]))
     members = [_Member(**asdict(member)) for member in report.members if is_text(member.peer, MAX_ID)]
-    causes = {(check, peer): cause for check, peer, cause in report.causes}
     document = ReportDocument(
         version=VERSION,
         node=_Node(
@@ -303,7 +286,7 @@ def encode(
         ),
         configuration=_encode_configuration(report.configuration),
         members=members[:MAX_ENTRIES],
-        checks=[_Check(*key, causes.get(key, "")) for key in report.checks[:MAX_ENTRIES]],
+        observations=report.observations,
         assessment=None if report.assessment is None else _on_wire(report.assessment),
         muted=[_Muted(*mute) for mute in report.muted[:MAX_ENTRIES]],
         muted_if_refused=[_Muted(*mute) for mute in muted_if_refused[:MAX_ENTRIES]],
@@ -350,7 +333,7 @@ def decode(body: bytes, wall: float, token: Secret | None = None, *, proved: boo
         installing_snapshot=node.installing_snapshot,
         heartbeat_timeout=node.heartbeat_timeout_seconds,
         configuration=configuration,
-        checks=tuple((row.check, row.peer) for row in document.checks),
+        observations=_decode_observations(document, proved=proved),
         leads=node.leads,
         has_leader=node.has_leader,
         sealed=node.sealed,
@@ -359,7 +342,6 @@ def decode(body: bytes, wall: float, token: Secret | None = None, *, proved: boo
         follows=node.follows,
         log=None if node.log is None else ReportedLog(**asdict(node.log)),
         muted=tuple((row.id, row.seconds) for row in muted),
-        causes=tuple((row.check, row.peer, row.cause) for row in document.checks if row.cause),
         address=node.address[:MAX_ADDRESS],
         cluster_id=node.cluster_id,
         leader=node.leader,
@@ -399,31 +381,45 @@ def _on_wire(value: Any) -> Any:
 
 
 def _ids_in(row: Any) -> tuple[str, ...]:
-    """Return the ids in one row of a list of an assessment. A tuple begins with a member or a check."""
+    """Return the ids in one row of a list of an assessment. A tuple begins with a member."""
     if isinstance(row, str):
         return (row,)
     if isinstance(row, tuple):
         return row[:1]
-    if isinstance(row, UnverifiedProblem):
-        return *row.members, *row.sidecars, *row.missing
-    return tuple(filter(None, (row.peer, *row.missing))) if isinstance(row, Told) else (row.peer,)
+    return (row.peer,)
 
 
 def _decode_assessment(received: _Assessment | None) -> Assessment | None:
     if received is None:
         return None
     assessment = msgspec.convert(received, Assessment, from_attributes=True)
-    rows = (*assessment.voters, *assessment.signs, *assessment.cant_tell_members, *assessment.unverified)
-    _check_ids(*{peer for row in (*rows, *assessment.told) for peer in _ids_in(row)})
+    _check_ids(*{peer for peer, _ in assessment.signs})
     history = assessment.history
     acceptance = history.acceptance if history else None
     return replace(
         assessment,
-        # Sidecars of 0.11.0 list these checks twice.
-        abstains=tuple(sorted(set(assessment.abstains) - set(assessment.cant_tell))),
         overrides=tuple(map(_with_valid_texts, assessment.overrides)),
         history=history and replace(history, acceptance=acceptance and _with_valid_texts(acceptance)),
     )
+
+
+def _decode_observations(document: ReportDocument, *, proved: bool) -> LogExcerpt | None:
+    """Return the log of a report. Any program at a member's address could invent what it passes on."""
+    if document.observations is None:
+        return None
+    excerpt = document.observations if proved else only_of(document.observations, {document.node.id})
+    for stream in excerpt.streams:
+        times = [change.at for change in stream.changes]
+        if times != sorted(set(times)) or max(times, default=stream.until) > stream.until or stream.age < -1:
+            raise ReportError("malformed", "expected observations in the order of their times")
+        for seen in (change.seen for change in stream.changes if change.seen):
+            if (
+                len(seen.members) > MAX_ENTRIES
+                or sum(each.seat is not Position.NON_VOTER for each in seen.members.values()) > 2 * MAX_VOTERS
+            ):
+                raise ReportError("malformed", "expected observations of fewer members")
+            _check_ids(*{*seen.members, *filter(None, (seen.leader, *(fault.peer for fault in seen.faults)))})
+    return excerpt
 
 
 def _with_valid_texts[Signed: (ReportedOverride, Acceptance)](signed: Signed) -> Signed:

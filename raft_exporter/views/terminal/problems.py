@@ -8,9 +8,9 @@ from typing import Final
 from rich.console import Console, ConsoleOptions, RenderResult
 from rich.text import Text
 
-from raft_exporter.health.alerts.effect import EFFECT_LABELS, Effect
-from raft_exporter.health.alerts.pod_command import BEFORE_COMMAND
 from raft_exporter.health.checks.check import Severity
+from raft_exporter.health.texts.pod_command import BEFORE_COMMAND
+from raft_exporter.health.verdict.effect import EFFECT_LABELS, Effect
 from raft_exporter.views.cluster_view import HealthView
 from raft_exporter.views.colours import EFFECT_COLOURS
 from raft_exporter.views.problems import MEASURED, MUTED, SUSPECTED, ProblemText, problem_texts

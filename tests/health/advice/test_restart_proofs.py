@@ -7,7 +7,6 @@ from raft_exporter.cluster.evidence import Outcome, Server, ServerOpinion, Sign
 from raft_exporter.health.advice.restart import restart_advice
 from raft_exporter.health.checks import CHECKS
 from raft_exporter.health.checks.check import HealthCheck
-from raft_exporter.health.history.writes import Writes
 from tests.cluster.story import FIVE, probe, refused, unreachable
 from tests.health.sidecars import Sidecars
 

@@ -163,7 +163,7 @@ def test_a_voter_that_was_only_down_keeps_its_short_wait_while_its_page_is_open(
     cluster.dead = {"n3"}
     cluster.run(30).dead = set()
     assert cluster.run(15).advice("n1", "n2").safe
-    assert cluster["n1"].health.exported.series
+    assert cluster["n1"].series
 
 
 def test_a_repair_needs_no_write_and_says_that_it_is_one():

@@ -20,4 +20,4 @@ def without(sidecars, *dead, seconds):
 
 def resolutions(sidecars, check, peer=""):
     running = (story for node, story in sidecars.stories.items() if node not in sidecars.stopped)
-    return {story.health.exported.series[check, peer].resolution for story in running}
+    return {story.series[check, peer].resolution for story in running}

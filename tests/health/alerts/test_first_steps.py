@@ -4,7 +4,6 @@ import pytest
 from msgspec.structs import replace
 
 from raft_exporter.cluster.evidence import StatusLost
-from raft_exporter.health.alerts.notifications import worded
 from raft_exporter.health.alerts.series import LABEL_LENGTH
 from raft_exporter.health.checks import BY_NAME, CHECKS
 from raft_exporter.health.inputs.sidecar_status import SidecarStatus

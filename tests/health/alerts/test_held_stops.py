@@ -31,7 +31,7 @@ def notices(sidecars, node):
 
 
 def pages(sidecars):
-    found = (story.health.exported.series[PAGE].problem for story in sidecars.stories.values())
+    found = (story.series[PAGE].problem for story in sidecars.stories.values())
     return {(each.text, each.step) for each in found}
 
 
@@ -68,7 +68,7 @@ def test_a_held_stop_in_a_healthy_cluster_is_shown_and_sends_nothing():
     sidecars = Sidecars(writes=True).configure(unix_time=WALL)
     hold(sidecars, "n1", "71")
     assert notices(sidecars.run(40), "n2").held_stops.peers == ("n1",)
-    assert not any(story.health.exported.series for story in sidecars.stories.values())
+    assert not any(story.series for story in sidecars.stories.values())
 
 
 @pytest.mark.parametrize("change", ["the server is down", "the deadline has passed", "no note"])

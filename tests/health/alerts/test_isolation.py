@@ -34,7 +34,7 @@ def test_a_lone_sidecar_names_the_lost_voters_and_keeps_its_doubt():
 
 
 def test_a_page_from_the_smaller_side_of_a_partition_says_that_the_other_side_may_work():
-    page = survivor()["n2"].health.exported.series[LOST].problem
+    page = survivor()["n2"].series[LOST].problem
     assert page.title == "Writes may be blocked. n1 and n3 are unreachable from n2. The quorum is lost."
     assert "If the network is partitioned, the other side may still work." in page.text
 
@@ -43,7 +43,7 @@ def test_a_page_from_the_smaller_side_of_a_partition_says_that_the_other_side_ma
 def test_no_text_says_that_the_other_half_of_the_voters_may_work(voters, gone):
     sidecars = Sidecars(voters)
     sidecars.dead, sidecars.stopped, sidecars.leader = gone, gone, ""
-    page = sidecars.run(40)["n1"].health.exported.series[LOST].problem
+    page = sidecars.run(40)["n1"].series[LOST].problem
     assert page.text.startswith("Half of the voters are unreachable, and neither half is a majority.")
     suspected = sidecars.view("n1").health.suspected
     for text in (page.text, suspected.text, suspected.summary):
@@ -61,7 +61,7 @@ def test_it_says_how_many_must_return(lost, needed, text):
 def test_a_removed_server_cannot_restore_the_quorum():
     sidecars = without(Sidecars(), "n3", seconds=6)
     sidecars.evidence = {node: [Configuration((N1, N2), 2)] for node in ("n1", "n2", "n3")}
-    page = without(sidecars.run(3), "n2", "n3", seconds=8)["n1"].health.exported.series[LOST].problem
+    page = without(sidecars.run(3), "n2", "n3", seconds=8)["n1"].series[LOST].problem
     assert "n3" not in page.title + page.step
     assert "Before that, n3 left the cluster." in page.text
 
@@ -69,7 +69,7 @@ def test_a_removed_server_cannot_restore_the_quorum():
 def test_each_kind_of_lost_voter_gets_its_own_step():
     sidecars = Sidecars()
     sidecars.stopped = {"n3"}
-    step = without(sidecars, "n2", "n3", seconds=20)["n1"].health.exported.series[LOST].problem.step
+    step = without(sidecars, "n2", "n3", seconds=20)["n1"].series[LOST].problem.step
     assert step.startswith("Check the service on n2")
     assert "Check power and network of n3" in step
     assert step.endswith("run raft-exporter recovery-plan.")
@@ -78,13 +78,13 @@ def test_each_kind_of_lost_voter_gets_its_own_step():
 def test_the_page_of_an_outage_keeps_its_step_and_awaits_the_election():
     sidecars = without(Sidecars(), "n2", "n3", seconds=6)
     sidecars.dead = set()
-    held = sidecars.run(16)["n1"].health.exported.series[LOST]
+    held = sidecars.run(16)["n1"].series[LOST]
     assert ("doctor on n2" in held.problem.text, held.problem.step) == (True, LAST_STEP), held.problem.text
     assert held.ends_at == sidecars.now + 45 > held.fired_at + 45
     assert resolutions(without(sidecars, seconds=8), *LOST) == {
         "Writes work again, after less than a minute. All voters work."
     }
-    assert sidecars["n1"].health.exported.series[LOST].weight.value > held.weight.value
+    assert sidecars["n1"].series[LOST].weight.value > held.weight.value
 
 
 @pytest.mark.parametrize(

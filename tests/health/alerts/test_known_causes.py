@@ -25,7 +25,7 @@ def fail_requests(sidecars, seconds):
 
 
 def pages(sidecars, check="leader_unresponsive"):
-    return [story.health.exported.series[check, "n1"].problem for story in sidecars.stories.values()]
+    return [story.series[check, "n1"].problem for story in sidecars.stories.values()]
 
 
 def test_the_page_names_the_leaders_full_disk_in_place_of_a_guess():
@@ -84,7 +84,7 @@ def test_a_suspicion_does_not_doubt_an_outage_that_the_probes_measure():
     sidecars = ProbingSidecars().run(10).all_probes(WriteResult.FAILED)
     for node, story in sidecars.stories.items():
         sidecars.status[node], story.table.inputs.up["node"] = None, False
-    page = sidecars.run(65)["n1"].health.exported.series["writes_unknown", ""].problem
+    page = sidecars.run(65)["n1"].series["writes_unknown", ""].problem
     assert page.title.startswith("Writes are blocked.")
     assert "may be blocked" not in page.summary
 

@@ -95,7 +95,7 @@ def test_an_outage_is_held_from_the_end_of_the_election():
     sidecars.run(60)
     sidecars.blocked, sidecars.dead, sidecars.leader = {}, {"n1"}, ""
     sidecars.run(5).leader = "n2"
-    series = sidecars.run(5)["n2"].health.exported.series["leader_stalled", "n1"]
+    series = sidecars.run(5)["n2"].series["leader_stalled", "n1"]
     assert series.fired_at < sidecars.now - 5 <= series.ends_at - HELD
 
 
@@ -113,7 +113,7 @@ def test_a_voter_that_has_left_is_not_forgotten_at_the_end_of_another_problem():
     sidecars.run(32)["n1"].sidecar = SidecarStatus()
     assert (
         sidecars.run(4)["n1"]
-        .health.exported.series["reload_failed", "n1"]
+        .series["reload_failed", "n1"]
         .resolution.endswith("Writes work. The cluster has 2 of 3 voters.")
     )
 
@@ -154,7 +154,7 @@ def test_a_suspicion_that_was_overruled_does_not_shorten_the_page_of_the_others(
     sidecars.block("n3", unreachable, reports=True)
     sidecars.run(25)
     sidecars.blocked, sidecars.deaf = {}, set()
-    page = sidecars.run(15)["n1"].health.exported.series["quorum_at_risk", ""]
+    page = sidecars.run(15)["n1"].series["quorum_at_risk", ""]
     assert page.resolution == "Writes work. All voters work."
 
 
@@ -178,7 +178,7 @@ def test_a_blind_sidecar_speaks_of_an_outage_only_if_its_server_was_sealed_this_
         story.run(story.now + 65, StatusLost(), *answers, every=1.0)
         story.sidecar, story.table.inputs.up["node"] = SidecarStatus(), True
         story.run(story.now + 10, leading(), *answers)
-        assert story.health.exported.series["writes_unknown", ""].resolution.startswith(beginning)
+        assert story.series["writes_unknown", ""].resolution.startswith(beginning)
         story.run(story.now + 60, leading(), *answers, every=1.0)
 
 
@@ -197,7 +197,7 @@ def test_the_repair_of_a_firewall_does_not_raise_the_page_that_still_waits():
     sidecars.run(30)
     sidecars.blocked, sidecars.not_following = {}, set()
     stories = sidecars.run(8).stories.values()
-    assert not any(("quorum_at_risk", "") in story.health.exported.series for story in stories)
+    assert not any(("quorum_at_risk", "") in story.series for story in stories)
 
 
 def test_a_hung_node_that_names_the_former_leader_causes_no_second_page():

@@ -16,7 +16,7 @@ KEYS = ("quorum_at_risk", ""), ("peer_offline", "n3")
 
 def state_of(story, key):
     """Return the state of an alert, in the words of the drawing."""
-    series = story.health.exported.series.get(key)
+    series = story.series.get(key)
     if series is None:
         verdict = story.verdict()
         states = {each.key: "pending" for each in verdict.pending}

@@ -51,7 +51,7 @@ class LosingPackets(WatchedWithProbes):
         return self.lose_reports()
 
     def page(self, node="n2"):
-        return self[node].health.exported.series["no_leader", ""].problem
+        return self[node].series["no_leader", ""].problem
 
 
 @pytest.mark.slow

@@ -11,13 +11,11 @@ import pytest
 from msgspec.structs import replace
 
 from raft_exporter.cluster.evidence import StatusLost
-from raft_exporter.health.alerts.notifications import with_writes, worded
 from raft_exporter.health.alerts.series import LABEL_LENGTH
 from raft_exporter.health.checks import CHECKS
 from raft_exporter.health.checks.causes import MAY_LEAD
 from raft_exporter.health.checks.check import Severity, Subject
 from raft_exporter.health.checks.quorum import QUORUM_LOST
-from raft_exporter.health.history.writes import Writes, WriteState
 from raft_exporter.health.inputs.sidecar_status import SidecarStatus
 from raft_exporter.health.problems.problem import Problem
 from raft_exporter.views.terminal.problems import first_and_later

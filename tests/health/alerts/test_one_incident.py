@@ -4,9 +4,8 @@ import pytest
 from msgspec.structs import replace
 
 from lab.delivery.setups import SETUPS
-from raft_exporter.cluster.evidence import Told, WriteResult
-from raft_exporter.health.alerts.gravity import Gravity, covers, told_as
-from raft_exporter.health.alerts.notifications import worded
+from raft_exporter.cluster.evidence import WriteResult
+from raft_exporter.health.alerts.gravity import Gravity
 from raft_exporter.health.checks.leader import NO_LEADER
 from raft_exporter.health.checks.quorum import QUORUM_AT_RISK, QUORUM_LOST, TWO_CLUSTERS
 from raft_exporter.health.problems.problem import Phase, Problem
@@ -33,8 +32,8 @@ def work(sidecars, leader, seconds):
 @pytest.mark.slow
 def test_leaders_that_hang_in_turn_send_one_page_that_shows_the_present_leader():
     sidecars = hang(work(hang(Watched(), "n1", 25), "n2", 30), "n2", 25)
-    page = sidecars["n3"].health.exported.series[STALLED].problem
-    assert (page.peer_label, page.name) == ("n1", "n1")
+    page = sidecars["n3"].series[STALLED].problem
+    assert (page.peer, page.name) == ("n1", "n1")
     assert page.title.endswith("The leader n2 is stalled.")
     work(hang(work(sidecars, "n3", 30), "n3", 25), "n1", 80)
     for setup in PROMPT:
@@ -77,7 +76,7 @@ def test_a_further_missing_voter_pages_at_once():
     sidecars.dead = {"n2", "n3"}
     sidecars.run(18).dead = {"n2"}
     sidecars.run(10).dead = {"n2", "n4"}
-    assert sidecars.run(18)["n1"].health.exported.series["quorum_at_risk", ""].told.missing == ("n2", "n4")
+    assert sidecars.run(18)["n1"].series["quorum_at_risk", ""].told.missing == ("n2", "n4")
 
 
 def behind_a_firewall_that_spares_connections():

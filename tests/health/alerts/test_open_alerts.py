@@ -5,7 +5,6 @@ from itertools import permutations
 import pytest
 from msgspec.structs import replace
 
-from raft_exporter.health.alerts.alert_input import levels
 from raft_exporter.health.alerts.witness import Witness
 from raft_exporter.health.inputs.sidecar_status import SidecarStatus
 from raft_exporter.health.problems.problem import Phase
@@ -18,7 +17,7 @@ AT_RISK = {"quorum_at_risk"}
 
 
 def page(sidecars):
-    return sidecars["n1"].health.exported.series["quorum_at_risk", ""].problem
+    return sidecars["n1"].series["quorum_at_risk", ""].problem
 
 
 @pytest.mark.slow
@@ -148,7 +147,7 @@ def test_a_ticket_keeps_the_name_of_its_member_and_its_title_follows():
     sidecars = Sidecars(5)
     sidecars.dead = {"n3"}
     sidecars.run(48)["n1"].table.members.add_server_names([replace(N3, name="n3.global")])
-    ticket = sidecars.run(1)["n1"].health.exported.series["peer_offline", "n3"].problem
+    ticket = sidecars.run(1)["n1"].series["peer_offline", "n3"].problem
     assert (ticket.name, ticket.title) == ("n3", "n3.global is down.")
 
 
@@ -159,7 +158,7 @@ def test_the_end_of_an_outage_that_a_new_sidecar_sees_is_covered_by_the_page_of_
     sidecars.dead, sidecars.leader = {"n1", "n2"}, ""
     sidecars.run(65).restart("n1", store=store).restart("n2", store=store).dead = set()
     assert "no_leader" in sidecars.run(8)["n1"].agreed()
-    assert not sidecars["n1"].health.exported.series
+    assert not sidecars["n1"].series
     sidecars.leader = "n1"
     assert sidecars.run(70).sent() == ["RaftQuorumLost"]
 
@@ -233,12 +232,12 @@ def test_a_part_that_has_notified_is_not_resolved_by_its_whole(later, stays):
 def test_the_page_about_a_risk_stays_open_through_an_outage_and_goes_on_after_it():
     sidecars = Sidecars()
     sidecars.dead = {"n3"}
-    since = sidecars.run(20)["n1"].health.exported.series["quorum_at_risk", ""].since
+    since = sidecars.run(20)["n1"].series["quorum_at_risk", ""].since
     sidecars.dead, sidecars.leader = {"n2", "n3"}, ""
     assert firing(sidecars.run(100)) == {"quorum_lost", *AT_RISK}
     sidecars.dead, sidecars.leader = {"n3"}, "n1"
     assert firing(sidecars.run(60)) == AT_RISK
-    assert sidecars["n1"].health.exported.series["quorum_at_risk", ""].since == since
+    assert sidecars["n1"].series["quorum_at_risk", ""].since == since
 
 
 @pytest.mark.parametrize("rejects", [False, True])
@@ -299,5 +298,5 @@ def test_a_page_is_held_from_the_end_of_its_problem(dead, check, held):
     """The rule of RaftQuorumLost adds 15 s."""
     sidecars = Sidecars()
     sidecars.dead, sidecars.leader = dead, "n1" if len(dead) == 1 else ""
-    series = sidecars.run(50)["n1"].health.exported.series[check, ""]
+    series = sidecars.run(50)["n1"].series[check, ""]
     assert series.held_until == sidecars.now + held

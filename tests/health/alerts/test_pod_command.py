@@ -8,15 +8,13 @@ from msgspec.structs import replace
 
 from raft_exporter.cluster.evidence import Outcome, Server, Sign, StatusLost
 from raft_exporter.config.profiles import profile_of
-from raft_exporter.health.alerts.explaining_tickets import AFTER_TICKET
-from raft_exporter.health.alerts.isolation import NETWORK_OR_POWER
-from raft_exporter.health.alerts.notifications import worded
 from raft_exporter.health.checks import CHECKS, quorum
 from raft_exporter.health.checks.leader import LEADER_STALLED
 from raft_exporter.health.checks.node import TEST_ALERT
 from raft_exporter.health.checks.slow_writes import COMMIT_SLOW
 from raft_exporter.health.inputs.sidecar_status import SidecarStatus
 from raft_exporter.health.problems.problem import Phase, Problem
+from raft_exporter.health.texts.isolation import NETWORK_OR_POWER
 from raft_exporter.views.verdict_metrics import _in_two_labels
 from tests.cluster.story import Story, examples, probe, unanswered, unreachable
 from tests.health.sidecars import Sidecars

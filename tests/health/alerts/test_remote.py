@@ -3,8 +3,8 @@
 import pytest
 
 from raft_exporter.cluster.evidence import NodeStatus, Outcome, ProbeKind, ProbeResult, Role
-from raft_exporter.health.alerts.remote import CANT_JUDGE, MOVE_SIDECAR, ONLY_API
 from raft_exporter.health.inputs.sidecar_status import SidecarStatus
+from raft_exporter.health.texts.remote import CANT_JUDGE, MOVE_SIDECAR, ONLY_API
 from tests.cluster.story import Story, probe, unreachable
 
 

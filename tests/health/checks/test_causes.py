@@ -19,7 +19,6 @@ from raft_exporter.cluster.evidence import (
 )
 from raft_exporter.cluster.evidence import Configuration as Members
 from raft_exporter.config.profiles import profile_of
-from raft_exporter.health.alerts.notifications import worded
 from raft_exporter.health.checks import CHECKS
 from raft_exporter.health.inputs.sidecar_status import SidecarStatus
 from raft_exporter.health.inputs.templates import TemplateContext
@@ -172,7 +171,7 @@ def test_a_sidecar_that_has_never_seen_an_active_vault_counts_from_its_own_start
     story.run(3.0, status(Role.UNKNOWN, "", None, standby=True), *ALL, LeaderHeard())
     assert causes(story) == {}
     story.run(8.0, status(Role.UNKNOWN, "", None, standby=True), *ALL, LeaderHeard())
-    assert [(problem.check.name, problem.since) for problem in story.health.active] == [("no_leader", 0.0)]
+    assert [(problem.check.name, problem.since) for problem in story.active] == [("no_leader", 0.0)]
 
 
 @pytest.mark.parametrize(
@@ -275,7 +274,7 @@ def test_missing_voters_need_no_setting(opinion, members, facts):
     page, summary = story.summaries()
     assert ("left the cluster" if len(members.servers) < 3 else "n3 is not voting") in page
     first = "Add a voter." if len(members.servers) < 3 else "Wait a minute for the leader to promote n3"
-    assert worded(next(iter(story.health.active)), story.table, story.sidecar).step.startswith(first)
+    assert worded(next(iter(story.active)), story.table, story.sidecar).step.startswith(first)
     assert names_all(summary, *facts)
     story.table.roster.configured = 1
     story.run(75.0, leading(), *ALL)

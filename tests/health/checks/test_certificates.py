@@ -4,7 +4,6 @@ import pytest
 from msgspec.structs import replace
 
 from raft_exporter.config.profiles import profile_of
-from raft_exporter.health.alerts.notifications import worded
 from raft_exporter.health.inputs.certificates import Certificate, CertificateFile
 from raft_exporter.health.inputs.sidecar_status import SidecarStatus
 from tests.cluster.story import names_all
@@ -26,7 +25,7 @@ def tickets(sidecars):
     """Return the title, the text and the step of each sidecar's own ticket."""
     found = {}
     for node, story in sidecars.stories.items():
-        for problem in story.health.active:
+        for problem in story.active:
             if problem.key == ("sidecar_certificate", node) and node not in sidecars.stopped:
                 notification = worded(problem, story.table, story.sidecar)
                 found[node] = f"{notification.title} {notification.text} {notification.step}"

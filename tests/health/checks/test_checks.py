@@ -33,7 +33,7 @@ from raft_exporter.health.checks.quorum import QUORUM_AT_RISK
 from raft_exporter.health.inputs.limits import Limits
 from raft_exporter.health.inputs.sidecar_status import SidecarStatus
 from raft_exporter.health.pipeline import HealthChecks
-from raft_exporter.health.voters.failure_tolerance import Quorum
+from raft_exporter.health.verdict.failure_tolerance import Quorum
 from raft_exporter.health.write_sentences import WriteEffect
 from raft_exporter.views.cluster_view import cluster_view
 from tests.cluster.story import (
@@ -193,10 +193,10 @@ def test_a_node_that_has_rejoined_exports_no_old_ticket_when_it_is_a_target_agai
     running = status(leader="n2"), probe("n2"), probe("n3")
     story.take(Configuration(servers=(N2, N3, N4), index=2))
     story.run(150.0, *running, probe("n4"))
-    assert ("node_removed", "n1") in story.health.exported.series
+    assert ("node_removed", "n1") in story.series
     story.take(Configuration(servers=(N1, N2, N3, N4), index=3))
     story.run(155.0, *running, probe("n4"))
-    assert ("node_removed", "n1") not in story.health.exported.series
+    assert ("node_removed", "n1") not in story.series
 
 
 @pytest.mark.slow
@@ -387,7 +387,7 @@ def test_a_node_with_a_new_address_that_the_others_do_not_reach_is_a_problem(sto
     assert story.run(40.0, status(commit_index=10), *ANSWERS) == []
     raised = story.run(60.0, status(Role.CANDIDATE, leader="", commit_index=10), *ANSWERS)
     expected = [True] if address.startswith("10") else []  # it can be unknown, or a name of the same host
-    details = [each.detail for each in story.health.active if each.peer]
+    details = [each.detail for each in story.active if each.peer]
     assert [names_all(each, address, "10.0.0.1:7000") for each in details] == expected
     assert raised == [(45.5, "no_leader"), (55.25, "address_changed n1")][: 1 + len(expected)]
 
@@ -839,7 +839,7 @@ def test_a_solved_problem_is_shown_until_its_alert_ends(story, repaired):
     last_sample = round(story.now + view.ending[0].ends_in_seconds) - QUORUM_AT_RISK.delivery.keep_firing
     for at, published in ((last_sample - 2, True), (last_sample + 2, False)):
         story.run(at, *alive, probe("n3"))
-        assert (("quorum_at_risk", "") in story.health.exported.series) is published
+        assert (("quorum_at_risk", "") in story.series) is published
     story.run(250.0, *alive, probe("n3"), every=1.0)
     assert story.health.ending() == []
 

@@ -6,7 +6,6 @@ import pytest
 from msgspec.structs import replace
 
 from raft_exporter.cluster.evidence import Outcome, ProbeKind, ProbeResult, Sign
-from raft_exporter.health.problems.cause_debounce import CauseDebounce
 from tests.cluster.story import refused, unreachable
 from tests.health.sidecars import Sidecars
 
@@ -182,10 +181,10 @@ def test_the_page_names_the_hosts_the_direction_and_the_port(hosts, options, tit
 def test_a_member_that_stops_or_starts_is_no_failed_link():
     sidecars = Sidecars(writes=True)
     sidecars.dead = {"n2"}
-    assert not any(sidecars.run(0.5)["n1"].health.findings.links.diagnosis.failed for _ in range(20))
+    assert not any(sidecars.run(0.5)["n1"].verdict().moment.links.failed for _ in range(20))
     sidecars.dead, sidecars.blocked["n1", "n2"] = set(), refused  # n1's next probe is late
-    assert not any(sidecars.run(0.5)["n1"].health.findings.links.diagnosis.failed for _ in range(6))
-    assert sidecars.run(3)["n1"].health.findings.links.diagnosis.failed == {("n1", "n2")}
+    assert not any(sidecars.run(0.5)["n1"].verdict().moment.links.failed for _ in range(6))
+    assert sidecars.run(3)["n1"].verdict().moment.links.failed == {("n1", "n2")}
 
 
 def test_an_observed_cause_comes_before_the_diagnosis():

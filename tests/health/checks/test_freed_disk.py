@@ -17,7 +17,7 @@ def freed(*, recovers):
 
 
 def step_of(sidecars, check):
-    return sidecars["n1"].health.exported.series[check, ""].problem.step
+    return sidecars["n1"].series[check, ""].problem.step
 
 
 def test_a_follower_that_stores_nothing_needs_a_restart():

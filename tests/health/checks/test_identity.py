@@ -212,7 +212,7 @@ def test_a_recovered_server_with_the_missing_writes_is_not_called_down():
     story.table.history.loss = Loss(story.now, "n1", entries=70, holder="n3", is_witnessed=True)
     story.run(40.0, ServerOpinion(cluster_id="a"), leading(), *ALL, recovered_without("n1", "n2"))
     assert story.state("n3") is State.OFFLINE
-    page = story.health.exported.series["data_lost", ""]
+    page = story.series["data_lost", ""]
     assert "On each server that had the missing writes, such as n3" in page.problem.step
 
 

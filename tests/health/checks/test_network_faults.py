@@ -69,7 +69,7 @@ def test_the_last_text_of_that_page_does_not_call_a_healthy_voter_recovering():
     sidecars = cannot_connect(3, refused).run(30)
     sidecars.blocked.clear()
     for _ in range(16):
-        series = sidecars.run(0.5)["n2"].health.exported.series["quorum_at_risk", ""]
+        series = sidecars.run(0.5)["n2"].series["quorum_at_risk", ""]
         assert series.problem.title == f"One more failure may stop writes. {CANT_CONNECT}"
 
 
@@ -117,7 +117,7 @@ def test_a_proxy_that_answers_for_a_closed_port_is_no_failed_link():
     """n2's sidecar connects to the others, so its own refused connection shows that the port is closed."""
     sidecars = Sidecars()
     sidecars.blocked = dict.fromkeys([("n2", "n2"), ("n3", "n2")], refused)
-    assert not sidecars.run(30)["n1"].health.findings.links.diagnosis.failed
+    assert not sidecars.run(30)["n1"].verdict().moment.links.failed
 
 
 def leader_behind_firewall(*, commits):
@@ -155,7 +155,7 @@ def wrong_route():
     """Return the sidecars after 50 s of a route that separates two pairs, and when each alert began."""
     sidecars, began = separate(Sidecars(5, writes=True), ["n1", "n4"], ["n2", "n3"]), {}
     for _ in range(100):
-        keys = (key for story in sidecars.run(0.5).stories.values() for key in story.health.exported.series)
+        keys = (key for story in sidecars.run(0.5).stories.values() for key in story.series)
         began = {check: sidecars.now for check, _ in keys} | began
     return sidecars, began
 
@@ -171,7 +171,7 @@ def test_each_sidecar_names_a_wrong_route_between_two_pairs(wrong_route):
 
 
 def test_the_page_about_a_wrong_route_comes_from_a_sidecar_that_knows_that_writes_work(wrong_route):
-    pages = [story.health.exported.series["quorum_at_risk", ""] for story in wrong_route[0].stories.values()]
+    pages = [story.series["quorum_at_risk", ""] for story in wrong_route[0].stories.values()]
     highest = max(each.weight.value for each in pages)
     assert {(each.weight.value == highest, each.problem.text) for each in pages} == {
         (True, "Writes still work, with 3 of 5 voters."),

@@ -4,7 +4,6 @@ import pytest
 
 from raft_exporter.cluster.evidence import Outcome, Sign, StatusLost
 from raft_exporter.config.profiles import profile_of
-from raft_exporter.health.alerts.notifications import worded
 from raft_exporter.health.inputs.certificates import Certificate, CertificateFile
 from raft_exporter.health.inputs.sidecar_status import LoginFailure, SidecarStatus
 from raft_exporter.views.problems import problem_texts
@@ -23,7 +22,7 @@ def client_certificate(days_left, **more):
 
 
 def texts(story):
-    found = (worded(problem, story.table, story.sidecar) for problem in story.health.active)
+    found = (worded(problem, story.table, story.sidecar) for problem in story.active)
     return {problem.check.name: (problem.title, problem.text) for problem in found}
 
 
@@ -71,7 +70,7 @@ def test_the_ticket_beside_a_silent_sidecar_names_it_and_ends_at_once(outcome):
     (ticket,) = story.verdict().notifications
     assert "It is the one on n3" in ticket.summary
     story.run(135.0, leading(), *ALL)
-    assert not story.health.exported.series
+    assert not story.series
 
 
 def test_a_conversion_to_tls_gets_a_ticket_only_if_it_stays_unfinished(monkeypatch):
@@ -95,7 +94,7 @@ def test_the_page_of_a_sidecar_that_does_not_trust_its_server_names_the_file_for
     )
     story.table.inputs.up["node"] = False
     story.run(70.0, StatusLost(), *ALL, every=1.0)
-    (page,) = [each for each in story.health.active if each.check.name == "writes_unknown"]
+    (page,) = [each for each in story.active if each.check.name == "writes_unknown"]
     page = worded(page, story.table, story.sidecar)
     assert ("does not trust" in page.title, "node.api.tls.ca_file" in page.step) == (True, True)
 
@@ -157,7 +156,7 @@ def test_a_login_that_fails_asks_for_no_new_token(failure, title, step):
     assert (ticket.title, ticket.step[: len(step)]) == (title, step)
     for node, story in sidecars.stories.items():
         sidecars.status[node], story.table.inputs.up["node"] = None, False
-    page = sidecars.run(70)["n1"].health.exported.series["writes_unknown", ""].problem
+    page = sidecars.run(70)["n1"].series["writes_unknown", ""].problem
     assert names_all(f"{page.title} {page.step}", title, f"Try a write. Then {step.lower()}")
 
 
@@ -165,7 +164,7 @@ def test_the_page_of_blind_sidecars_says_that_all_servers_refuse_the_token():
     sidecars = Sidecars().configure(refused_token="It is invalid.")
     for node, story in sidecars.stories.items():
         sidecars.status[node], story.table.inputs.up["node"] = None, False
-    page = sidecars.run(70)["n1"].health.exported.series["writes_unknown", ""].problem
+    page = sidecars.run(70)["n1"].series["writes_unknown", ""].problem
     assert names_all(
         f"{page.title} {page.step}", "All servers reject", "Try a write", "snapshot was restored"
     )

@@ -16,9 +16,7 @@ class Pausing(Sidecars):
 
 
 def series(sidecars):
-    return {
-        key: each for story in sidecars.stories.values() for key, each in story.health.exported.series.items()
-    }
+    return {key: each for story in sidecars.stories.values() for key, each in story.series.items()}
 
 
 def pause(sidecars, times, *, replaced, seconds=5):

@@ -73,7 +73,7 @@ def test_without_a_quorum_no_step_removes_a_moved_member():
     story.run(10, status(), *ALL)
     moved = ServerOpinion(moved=(("n2", "10.0.0.22:7000"), ("n3", "10.0.0.33:7000")))
     story.run(30, status(Role.CANDIDATE, ""), moved, probe("n1"), refused("n2"), refused("n3"))
-    (found,) = (each for each in story.health.active if each.check.name == "quorum_lost")
+    (found,) = (each for each in story.active if each.check.name == "quorum_lost")
     assert found.cause.name == "moved"
     assert "data directory" not in found.cause.step
 

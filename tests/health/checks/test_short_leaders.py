@@ -25,7 +25,7 @@ def test_they_page_until_a_leader_lasts(system, every):
         story.sidecar = replace(story.sidecar, profile=profile_of(system))
     hand_over(sidecars, 28 // every, every)
     assert sidecars.answers() == {(None, False, "no_leader")}
-    series = sidecars["n1"].health.exported.series
+    series = sidecars["n1"].series
     assert [each.problem.cause.name for each in series.values()] == ["short_lived"]
     assert {verdict.writes for verdict in sidecars.run(8).verdicts()} == {True}
 

@@ -5,7 +5,7 @@ from itertools import permutations
 
 import pytest
 
-from raft_exporter.health.alerts.effect import Effect
+from raft_exporter.health.verdict.effect import Effect
 from tests.health.alerts.raised import firing
 from tests.health.probing import raised_names
 from tests.health.sidecars import ProbingSidecars, Sidecars
@@ -160,7 +160,7 @@ def test_slow_writes_neither_open_nor_end_the_ticket(write_takes, was_slow):
     lag(sidecars, 90 * was_slow, n3=5)
     sidecars.write_takes = write_takes
     lag(sidecars, 100, n2=5, n3=5)
-    lagging = {problem.peer for problem in sidecars["n1"].health.active if problem.check.name in TICKET}
+    lagging = {problem.peer for problem in sidecars["n1"].active if problem.check.name in TICKET}
     assert lagging == ({"n3"} if was_slow else set())
 
 

@@ -30,7 +30,7 @@ def started(*evidence):
 
 
 def causes(story):
-    return {each.check.name: each.cause for each in story.health.active}
+    return {each.check.name: each.cause for each in story.active}
 
 
 def test_a_voter_that_hangs_may_be_the_leader():

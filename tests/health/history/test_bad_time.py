@@ -3,10 +3,7 @@
 import pytest
 
 from raft_exporter.cluster.evidence import WriteResult
-from raft_exporter.health.history.bad_time import BadTime, Tally
-from raft_exporter.health.history.probed_writes import ProbedWrites
-from raft_exporter.health.history.write_record import WriteRecord
-from raft_exporter.health.history.writes import Inference, Writes
+from raft_exporter.health.outages import WriteRecord
 from tests.health.probing import alerts, raised
 from tests.health.sidecars import ProbingSidecars
 
@@ -120,13 +117,13 @@ def test_an_outage_every_ninety_seconds_opens_a_ticket_and_later_pages():
     sidecars = outages(ProbingSidecars(), 5)
     assert raised(sidecars) == set()
     assert alerts(outages(sidecars, 1)) == {TICKET}
-    ticket = sidecars["n2"].health.exported.series[TICKET].problem
+    ticket = sidecars["n2"].series[TICKET].problem
     assert (ticket.title, ticket.text) == (
         "Writes keep slowing down or stopping.",
         "They were slow or blocked for 3 of the last 15 minutes. Writes still work.",
     )
     assert alerts(outages(sidecars, 4)) == {TICKET, PAGE}
-    page = sidecars["n2"].health.exported.series[PAGE].problem
+    page = sidecars["n2"].series[PAGE].problem
     assert page.title.startswith("Writes fail or hang much of the time.")
     assert page.text == "Writes were blocked for 5 of the last 15 minutes."
     assert alerts(sidecars.run(140)) == {TICKET}

@@ -2,8 +2,6 @@
 
 import pytest
 
-from raft_exporter.health.history.interruptions import Interruptions
-
 
 def recurring(pattern, voters=3):
     """Play seconds of an interruption and seconds of work in turn. Return the seconds in which they recur."""

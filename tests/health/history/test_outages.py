@@ -2,10 +2,6 @@
 
 import pytest
 
-from raft_exporter.health.history.outages import Outages
-from raft_exporter.health.history.probed_writes import ProbedWrites
-from raft_exporter.health.history.writes import Inference, Writes
-
 
 class Recorder:
     """Enters one entry a second. The sidecar has started at second 0."""

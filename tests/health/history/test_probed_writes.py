@@ -6,7 +6,6 @@ from msgspec.structs import replace
 from raft_exporter.cluster.evidence import StatusLost, WriteProbeState, WriteResult
 from raft_exporter.health.alert_timers import NEW_STEP
 from raft_exporter.health.checks.leader import PROBES_FAIL
-from raft_exporter.health.history.probed_writes import VoterProbe, counted
 from raft_exporter.health.history.write_periods import impact
 from raft_exporter.health.inputs.durations import exactly
 from raft_exporter.health.problems.problem import Phase
@@ -20,7 +19,7 @@ PAGE = "leader_unresponsive", "n1"
 
 
 def exported(sidecars):
-    return {key for node in sidecars.stories for key in sidecars[node].health.exported.series}
+    return {key for node in sidecars.stories for key in sidecars[node].series}
 
 
 def writes(sidecars):
@@ -42,7 +41,7 @@ def test_failing_probes_block_writes_at_once_and_page_after_a_failover(result):
     assert sidecars.view("n2").health.failed_writes == FailedWrites("most servers", 5.5)
     assert exported(sidecars.run(34)) == set()
     assert sidecars.run(1).answers() == {("n1", False, "leader_unresponsive n1")}
-    title = sidecars["n3"].health.exported.series[PAGE].problem.title
+    title = sidecars["n3"].series[PAGE].problem.title
     assert title == "Writes are blocked. The write probes fail, although n1 is the leader."
 
 
@@ -50,7 +49,7 @@ def test_failing_probes_block_writes_at_once_and_page_after_a_failover(result):
 def test_the_last_message_has_the_measured_duration():
     sidecars = paged().run(108)
     sidecars.results = {}
-    texts = {story.health.exported.series[PAGE].resolution for story in sidecars.run(5).stories.values()}
+    texts = {story.series[PAGE].resolution for story in sidecars.run(5).stories.values()}
     assert texts == {"Writes work again, after 2 min 33 s. All voters work."}
 
 

@@ -2,9 +2,7 @@
 
 import pytest
 
-from raft_exporter.health.history.probed_writes import ProbedWrites
 from raft_exporter.health.history.slow_writes import SlowWrites
-from raft_exporter.health.history.writes import Writes, WriteState
 
 NO_PAGE = float("-inf")
 

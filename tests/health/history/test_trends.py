@@ -76,4 +76,4 @@ def test_a_follower_has_a_minute_to_catch_up(gap, lagging):
         behind, index = gap(second), 1000 + second
         n2 = refused("n2") if behind is None else probe("n2", last_log_index=index - behind)
         story.run(second + 1.0, leading(last_log_index=index), n2, every=1.0)
-    assert list(story.health.log.lagging(story.now)) == lagging
+    assert list(story.health.trends.log.lagging(story.now)) == lagging

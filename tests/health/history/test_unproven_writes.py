@@ -3,9 +3,6 @@
 import pytest
 
 from raft_exporter.cluster.states import NEVER
-from raft_exporter.health.history.probed_writes import ProbedWrites
-from raft_exporter.health.history.unproven_writes import UnprovenWrites
-from raft_exporter.health.history.writes import Inference, Writes
 
 
 def test_probes_that_begin_to_fail_do_not_postpone_the_page_about_a_rejected_token():

@@ -10,9 +10,7 @@ from raft_exporter.health.history.write_periods import (
     Measurement,
     WritePeriod,
     add_observed,
-    add_probed,
     impact,
-    take_back,
     union,
     without,
 )

@@ -2,10 +2,8 @@
 
 import pytest
 
-from raft_exporter.health.history.probed_writes import ProbedWrites
 from raft_exporter.health.history.write_periods import MAX_PERIODS, Measurement, WritePeriod, impact
-from raft_exporter.health.history.write_record import WriteRecord
-from raft_exporter.health.history.writes import Inference, Writes
+from raft_exporter.health.outages import WriteRecord
 from tests.cluster.story import examples
 
 

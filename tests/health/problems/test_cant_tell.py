@@ -7,11 +7,11 @@ import pytest
 from msgspec.structs import replace
 
 from raft_exporter.cluster.evidence import RequestServed, ServerOpinion, Sign, TelemetryHeard, Timed, Timer
+from raft_exporter.health.advice.probation import AFTER_DROPOUT
 from raft_exporter.health.alert_timers import TICKET_WAIT
 from raft_exporter.health.checks import BY_NAME, CHECKS
 from raft_exporter.health.checks.check import Severity
 from raft_exporter.health.problems.problem import Phase
-from raft_exporter.health.voters.dropouts import AFTER_DROPOUT
 from tests.cluster.story import greeted, names_all, unanswered
 from tests.health.alerts.raised import firing
 from tests.health.sidecars import Sidecars

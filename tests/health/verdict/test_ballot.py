@@ -1,10 +1,9 @@
 """When a report without a problem is no vote against that problem."""
 
-from raft_exporter.cluster.evidence import Assessment, Report, ReportedVoter
+from raft_exporter.cluster.evidence import Assessment, Report
 from raft_exporter.cluster.reports import ReceivedReport
 from raft_exporter.health.checks.members import COMMIT_STALLED, PEER_OFFLINE
 from raft_exporter.health.problems.problem import Problem
-from raft_exporter.health.verdict.ballot import Ballot, ballot, missed_removal
 from tests.cluster.story import POLICY, examples, row
 
 

@@ -19,11 +19,8 @@ from raft_exporter.health.checks.members import PEER_OFFLINE
 from raft_exporter.health.checks.needs import LEADERS_REPORT
 from raft_exporter.health.checks.node import DISK_FULL_SOON, NODE_ISOLATED
 from raft_exporter.health.checks.writes_unknown import ALL_SEALED, WRITES_UNKNOWN
-from raft_exporter.health.history.writes import Inference
 from raft_exporter.health.problems.problem import Phase, Problem
-from raft_exporter.health.verdict import inference
-from raft_exporter.health.verdict.inference import infer, leader_commits
-from raft_exporter.health.voters.standing import Absence, Standing, Voter
+from raft_exporter.health.verdict.standing import Absence, Standing, Voter
 from tests.health.sidecars import Sidecars
 
 NOW = 5.0

@@ -10,13 +10,11 @@ from raft_exporter.cluster.evidence import (
     ServerOpinion,
     SidecarPaused,
     StatusLost,
-    UnverifiedProblem,
 )
 from raft_exporter.cluster.states import State
 from raft_exporter.health.checks.node import DISK_FULL
 from raft_exporter.health.inputs.sidecar_status import SidecarStatus
 from raft_exporter.health.problems.problem import Problem
-from raft_exporter.health.verdict.ledger import Ledger
 from tests.cluster.story import N1, N2, Story, greeted, probe, unanswered, unreachable
 from tests.health.alerts.raised import firing
 from tests.health.probing import raised_names
@@ -244,7 +242,7 @@ def test_the_page_about_a_voter_behind_a_firewall_stays_when_only_its_sidecar_re
     sidecars.run(20).stopped = set()
     story = sidecars.run(1.5)["n1"]
     assert story.table.members["n3"].detected.state is State.RECOVERING
-    assert not story.health.exported.series["quorum_at_risk", ""].has_ended
+    assert not story.series["quorum_at_risk", ""].has_ended
 
 
 def test_a_sidecar_beside_a_dead_node_agrees_that_the_quorum_is_lost_although_the_leader_stays():

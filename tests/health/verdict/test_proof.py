@@ -9,7 +9,6 @@ from raft_exporter.cluster.evidence import (
     MainLoopWorked,
     MemberLog,
     Outcome,
-    ReportedVoter,
     RequestServed,
     Role,
     ServerOpinion,
@@ -18,11 +17,8 @@ from raft_exporter.cluster.evidence import (
 )
 from raft_exporter.health.advice.restart import restart_advice
 from raft_exporter.health.checks import causes
-from raft_exporter.health.history.probed_writes import ProbedWrites
-from raft_exporter.health.history.writes import Inference
 from raft_exporter.health.inputs.sidecar_status import SidecarStatus
-from raft_exporter.health.voters.links import failed_connections
-from raft_exporter.health.voters.voter_input import VoterInput
+from raft_exporter.health.observing.voter_input import VoterInput
 from tests.cluster.story import (
     N1,
     N2,
@@ -53,8 +49,8 @@ def closes(peer):
 
 def exported(story):
     """Return the checks that page if no other sidecar knows more."""
-    witness = story.health.witness(story.table, story.verdict())
-    found = story.health.exported.series.values()
+    witness = story.health.witness(story.table)
+    found = story.series.values()
     return {
         series.problem.check.name
         for series in found
@@ -399,7 +395,7 @@ def test_leaders_that_last_only_seconds_page_and_are_not_ok(size, leaders):
         elect(sidecars, leader, after=3, lasts=2)
     assert sidecars.statuses() == {"critical"}
     assert exported(sidecars["n2"]) == {"no_leader"}
-    assert sidecars["n2"].health.exported.series["no_leader", ""].problem.cause.name == "recurring"
+    assert sidecars["n2"].series["no_leader", ""].problem.cause.name == "recurring"
     assert sidecars.run(4).statuses() == {"critical"}  # the next pause may still come
 
 
@@ -504,7 +500,7 @@ def test_a_silent_leader_whose_entries_still_arrive_is_not_lost(sends_entries):
         own = status(contact=None, last_log_index=index, commit_index=index)
         blocked = greeted("n2", Outcome.TIMEOUT, waiting=waiting)
         story.run(story.now + 1, own, greeted("n1"), blocked, refused("n3"))
-        heard |= {problem.check.name for problem in story.health.active}
+        heard |= {problem.check.name for problem in story.active}
     assert heard.isdisjoint({"quorum_lost", "leader_stalled"}) is sends_entries
 
 

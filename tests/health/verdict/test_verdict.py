@@ -7,7 +7,6 @@ from raft_exporter.cluster.evidence import (
     Outcome,
     ProbeKind,
     ProbeResult,
-    ReportedVoter,
     RequestServed,
     Role,
     ServerOpinion,
@@ -19,9 +18,8 @@ from raft_exporter.health.advice.recovery import Remedy
 from raft_exporter.health.alert_timers import TICKET_WAIT
 from raft_exporter.health.checks import BY_NAME, CHECKS
 from raft_exporter.health.inputs.sidecar_status import SidecarStatus
-from raft_exporter.health.problems import findings
 from raft_exporter.health.problems.consequences import is_part
-from raft_exporter.health.voters.standing import Standing
+from raft_exporter.health.verdict.standing import Standing
 from tests.cluster.story import Story, examples, probe, refused, status, unreachable
 from tests.health.sidecars import Sidecars
 

@@ -19,8 +19,8 @@ from raft_exporter.cluster.states import Reason, State
 from raft_exporter.health.advice.recovery import Remedy, runs
 from raft_exporter.health.advice.restart import restart_advice
 from raft_exporter.health.inputs.sidecar_status import SidecarStatus
-from raft_exporter.health.voters.failure_tolerance import Quorum
-from raft_exporter.health.voters.standing import Standing
+from raft_exporter.health.verdict.failure_tolerance import Quorum
+from raft_exporter.health.verdict.standing import Standing
 from raft_exporter.health.write_sentences import WriteEffect
 from raft_exporter.views.cluster_view import cluster_view
 from raft_exporter.views.recovery import plan_of

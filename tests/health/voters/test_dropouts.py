@@ -4,10 +4,9 @@ from types import SimpleNamespace
 
 import pytest
 
-from raft_exporter.cluster.evidence import ReportedGap
 from raft_exporter.cluster.states import NEVER, State
-from raft_exporter.health.voters.dropouts import Dropouts, Probation, probations
-from raft_exporter.health.voters.standing import Absence, Standing, Voter
+from raft_exporter.health.advice.probation import Probation, probations
+from raft_exporter.health.verdict.standing import Absence, Standing, Voter
 
 VOTERS = "n1", "n2", "n3"
 LIMITS = SimpleNamespace(suspect_after=2.0, gone_after=5.0)

@@ -8,15 +8,8 @@ from msgspec.structs import replace
 from raft_exporter.cluster.links import LinkState, ObservedLink
 from raft_exporter.cluster.reports import ReportedContact
 from raft_exporter.cluster.states import NEVER
-from raft_exporter.health.voters import link_diagnosis
-from raft_exporter.health.voters.link_diagnosis import (
-    DirectedLink,
-    LinkDiagnosis,
-    LinkWatch,
-    diagnosis_of,
-    last_connections,
-)
-from raft_exporter.health.voters.voter_input import VoterInput
+from raft_exporter.health.moment.link_diagnosis import DirectedLink, LinkDiagnosis, diagnosis_of
+from raft_exporter.health.observing.voter_input import VoterInput
 from tests.cluster.story import FIVE, N1, N2, Story, probe, refused, status, unreachable
 
 

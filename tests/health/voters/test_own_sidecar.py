@@ -10,7 +10,6 @@ from raft_exporter.cluster.evidence import (
     NodeStatus,
     Outcome,
     ReportedLog,
-    ReportedVoter,
     Role,
     Server,
 )
@@ -216,7 +215,7 @@ def test_a_voter_that_installs_a_snapshot_is_missing_and_has_time_for_it(evidenc
     risk, warning = story.summaries()
     has_sign = evidence[1].installing_snapshot
     assert all(names_all(each, "n3", "snapshot" if has_sign else "not caught up") for each in (risk, warning))
-    assert {each.cause.name for each in story.health.active} == {"snapshot" if has_sign else "behind"}
+    assert {each.cause.name for each in story.active} == {"snapshot" if has_sign else "behind"}
     busy(story, 130.0, level)
     assert (story.names(), advice(story, "n2").safe) == (set(), True)
 
@@ -250,7 +249,7 @@ def test_a_member_whose_log_was_never_known_has_caught_up_after_some_time():
     busy(story, 20.0, without_log)
     busy(story, 30.0, lambda _: [refused("n3")])
     busy(story, 40.0, without_log)
-    assert story.health.log.returning
+    assert story.health.trends.log.returning
     assert busy(story, 130.0, without_log) == []
     assert (story.verdict().status, story.verdict().quorum.failure_tolerance) == ("ok", None)
 
@@ -277,7 +276,7 @@ def test_no_timer_ends_the_page_about_a_member_whose_log_is_unknown_since_its_re
     for until in range(130, 800, 10):
         story.run(until, *OTHERS, *without_log(0), every=1)
         assert "quorum_at_risk" in story.names()
-    assert story.health.active[0].cause.name == "log_unknown"
+    assert story.active[0].cause.name == "log_unknown"
     assert not advice(story, "n2").safe
     story.run(805.0, *OTHERS, *N3_WORKS)
     assert story.names() == set()
@@ -295,7 +294,7 @@ def test_no_timer_ends_the_page_about_a_member_whose_log_is_unknown_since_its_re
 def test_the_autopilot_decides_if_the_members_own_server_does_not_tell(position, cause):
     story = returned_without_log(position)
     story.run(220.0, *OTHERS, *without_log(0), position, every=1)
-    found = {each.cause.name for each in story.health.active if each.check.name == "quorum_at_risk"}
+    found = {each.cause.name for each in story.active if each.check.name == "quorum_at_risk"}
     assert found == ({cause} if cause else set())
     assert advice(story, "n2").safe is (cause is None)
 
@@ -350,7 +349,7 @@ def test_a_log_that_is_reported_late_decides_whether_a_member_has_caught_up(log,
         busy(story, 20.0, level)
         busy(story, 30.0, lambda _: [refused("n3")])
         raised = busy(story, 80.0, at_first) + busy(story, 180.0, lambda index: level(log(index)))
-        assert {each.cause and each.cause.name for each in story.health.active} == causes
+        assert {each.cause and each.cause.name for each in story.active} == causes
         return [at for at, name in raised if name == "quorum_at_risk"]
 
     late = pages(without_log)
@@ -370,7 +369,7 @@ def test_a_member_catches_up_also_while_the_log_of_the_leader_is_unknown(story):
     own = status(commit_index=10), closed("n1"), closed("n2"), report("n3", row("n2", heartbeat=0.1))
     story.run(90.0, *own, refused("n3"))
     story.run(100.0, *own, *N3_WORKS)
-    assert not story.health.log.returning
+    assert not story.health.trends.log.returning
     story.take(report("n2"))
     assert "can't see the log" in advice(story, "n1").reasons[0]
 

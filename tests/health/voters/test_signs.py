@@ -28,7 +28,7 @@ from raft_exporter.health.inputs.certificates import Certificate
 from raft_exporter.health.inputs.sidecar_status import SidecarStatus
 from raft_exporter.health.inputs.signs import MEANINGS
 from raft_exporter.health.inputs.templates import TemplateContext
-from raft_exporter.health.voters.voter_input import VoterInput
+from raft_exporter.health.observing.voter_input import VoterInput
 from raft_exporter.views.cluster_view import member_view
 from tests.cluster.story import (
     FIVE,
@@ -138,7 +138,7 @@ def test_a_voter_that_returns_with_a_bad_certificate_and_no_leader_is_not_catchi
     sidecars.status["n3"], sidecars.evidence["n3"] = None, [NodeStatus(role=Role.CANDIDATE, heartbeats=False)]
     assert agreed(sidecars.run(65))["quorum_at_risk"] == "other_ca"
     for story in sidecars.stories.values():
-        assert list(story.health.exported.series) == [("quorum_at_risk", "")]
+        assert list(story.series) == [("quorum_at_risk", "")]
 
 
 @pytest.mark.parametrize(("system", "absence"), [("vault", "catching_up"), ("nomad", "not_following")])
@@ -340,7 +340,7 @@ def test_the_record_of_a_page_keeps_its_cause_until_the_member_has_caught_up():
         "refused",
         None,
     ]
-    page = story.health.exported.series["quorum_at_risk", ""]
+    page = story.series["quorum_at_risk", ""]
     assert page.has_ended
     assert page.problem.summary.startswith("n3 is down.")
     assert page.problem.title.endswith("n3 is probably installing a snapshot.")
@@ -386,7 +386,7 @@ def test_no_page_says_that_two_of_three_are_down_and_one_more_may_fail():
     sidecars.run(60).dead, sidecars.leader = {"n2", "n3"}, ""
     for _ in range(20):
         for story in sidecars.run(0.5).stories.values():
-            assert "n3 is down" in story.health.exported.series["quorum_at_risk", ""].problem.title
+            assert "n3 is down" in story.series["quorum_at_risk", ""].problem.title
 
 
 @examples(

@@ -10,7 +10,7 @@ import pytest
 
 from raft_exporter.cluster.evidence import Configuration, NodeIdentity, StatusLost
 from raft_exporter.demo.ports import free_ports
-from raft_exporter.health.alerts.effect import Effect
+from raft_exporter.health.verdict.effect import Effect
 from tests.cluster.story import N1, N2, Story, examples, probe, refused, status
 from tests.sources.fakes import rejected
 from tests.sources.observer.listening import DROPPED, HELLO, hang_up, lines, listening

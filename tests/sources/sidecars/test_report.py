@@ -9,30 +9,25 @@ from hypothesis import strategies as st
 from msgspec.structs import replace
 
 from raft_exporter.cluster.evidence import (
-    MAX_ENTRIES,
     Acceptance,
     Assessment,
     Configuration,
     MemberLog,
     Report,
-    ReportedAbsence,
-    ReportedGap,
     ReportedHistory,
     ReportedLog,
     ReportedMember,
     ReportedOverride,
     ReportedProofs,
     ReportedRoster,
-    ReportedVoter,
     Seat,
     Server,
     StepTimes,
     Suffrage,
-    Told,
-    UnverifiedProblem,
     WriteProbeState,
     WriteResult,
 )
+from raft_exporter.cluster.limits import MAX_ENTRIES
 from raft_exporter.cluster.override import FORCED, MAX_SECONDS, MAX_TEXT, Override
 from raft_exporter.runtime.errors import ReportError
 from raft_exporter.runtime.secret import Secret

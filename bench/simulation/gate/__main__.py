@@ -1,5 +1,0 @@
-"""``python -m bench.simulation.gate``."""
-
-from bench.simulation.gate.command import main
-
-main()

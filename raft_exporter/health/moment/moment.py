@@ -1,0 +1,108 @@
+"""What one second of the log says: whether writes work, and which members and links fail."""
+
+from collections.abc import Mapping, Set
+from typing import NamedTuple
+
+from raft_exporter.cluster.observation import Position, Probe, Sight, Symptom
+from raft_exporter.cluster.observation_log import Row
+from raft_exporter.cluster.quorum import majority
+from raft_exporter.cluster.roster import FAULT_TOLERANT
+from raft_exporter.health.moment.elections import can_elect, failed_links, is_at_risk, unusable_links
+from raft_exporter.health.moment.faults import MemberFault, fault_of, leader_of, sight_of
+from raft_exporter.health.moment.link_diagnosis import DirectedLink, LinkDiagnosis
+from raft_exporter.health.moment.witnesses import Witnesses
+from raft_exporter.health.moment.writes import DOUBTS, Obstacle, Work, WriteStatus, writes_of
+
+
+class ClusterMoment(NamedTuple):
+    """The state of the cluster in one second."""
+
+    witnesses: Witnesses
+    sights: Mapping[str, Sight]
+    leader: str | None
+    """Empty if the cluster has no leader, and None if no sidecar can tell."""
+    faults: Mapping[str, MemberFault]
+    links: LinkDiagnosis
+    broken: Set[DirectedLink]
+    """The links on which an election can't rely."""
+    writes: WriteStatus
+    is_proven: bool
+    """False if the sidecars that are not heard may belong to a working majority."""
+
+    @property
+    def seats(self) -> list[str]:
+        """The voters, and the former voters that are not replaced yet."""
+        return [peer for peer, view in self.witnesses.members.items() if view.seat is not Position.NON_VOTER]
+
+    @property
+    def hears_most(self) -> bool:
+        """Whether the voters whose sidecars are silent are too few for a majority."""
+        return _hears_most(self.witnesses)
+
+    @property
+    def is_only_sidecar(self) -> bool:
+        """Whether the log has the observations of only one sidecar."""
+        return len(self.witnesses.row) == 1
+
+    @property
+    def is_alone(self) -> bool:
+        """Whether these sidecars find no working majority, but are too few to rule one out."""
+        return not self.is_proven and self.writes.work is Work.BLOCKED
+
+    @property
+    def probes(self) -> set[Probe]:
+        """The results of the write probes that have one."""
+        return {seen.probe for seen in self.witnesses.seen.values()} - {Probe.NONE}
+
+    @property
+    def is_in_doubt(self) -> bool:
+        """Whether the sidecars lack what would show that writes work."""
+        return self.writes.obstacle in DOUBTS
+
+    @property
+    def is_at_risk(self) -> bool:
+        """Whether the cluster should tolerate a failure, and does not."""
+        is_weakened = bool(self.faults or self.broken) and len(self.seats) >= FAULT_TOLERANT
+        return is_weakened and is_at_risk(self.witnesses.voters, self.faults.keys(), self.broken)
+
+
+def assess(row: Row) -> ClusterMoment:
+    """Return what the observations of one second say."""
+    witnesses = Witnesses(row)
+    sights = {peer: sight_of(peer, witnesses) for peer in witnesses.members}
+    sights |= dict.fromkeys(_still_follow(witnesses, sights), Sight.WELL)
+    leader, links = leader_of(witnesses, sights), failed_links(witnesses, sights)
+    found = ((peer, fault_of(peer, sight, leader, witnesses, links)) for peer, sight in sights.items())
+    faults = {peer: fault for peer, fault in found if fault}
+    writes = writes_of(witnesses, leader, faults, links)
+    broken = unusable_links(links, witnesses)
+    return ClusterMoment(
+        witnesses, sights, leader, faults, links, broken, writes, _is_proven(witnesses, writes)
+    )
+
+
+def _still_follow(witnesses: Witnesses, sights: Mapping[str, Sight]) -> list[str]:
+    """Return the silent members that the leader must still reach, because it would step down otherwise.
+
+    A new firewall has then stopped the probes and the reports, and spares the connections that are open.
+    """
+    silent = [peer for peer, sight in sights.items() if sight in {Sight.GONE, Sight.UNREACHABLE}]
+    leads = any(
+        seen.leader == node and sights.get(node) is Sight.WELL for node, seen in witnesses.seen.items()
+    )
+    return silent if leads and not can_elect(witnesses.voters, set(silent)) else []
+
+
+def _hears_most(witnesses: Witnesses) -> bool:
+    voters = witnesses.voters
+    return bool(voters) and len(set(voters) - witnesses.seen.keys()) < majority(len(voters))
+
+
+def _is_proven(witnesses: Witnesses, writes: WriteStatus) -> bool:
+    if writes.obstacle is Obstacle.NO_LEADER:
+        blind = set(witnesses.showing(Symptom.API_LOST)) - set(witnesses.showing(Symptom.SEALED))
+        may_follow = [each for each in witnesses.voters if each not in witnesses.seen or each in blind]
+        return len(may_follow) < majority(len(witnesses.voters))
+    if writes.obstacle is Obstacle.QUORUM_LOST or writes.obstacle in DOUBTS:
+        return _hears_most(witnesses)
+    return bool(witnesses.voters)

@@ -1,0 +1,51 @@
+"""The problems that single sidecars see, such as a full disk or lost data. One witness is enough for them."""
+
+from collections.abc import Iterator
+from math import inf
+
+from raft_exporter.health.alert_timers import TICKET_WAIT
+from raft_exporter.health.alerts.gravity import Gravity, gravity_of
+from raft_exporter.health.checks import BY_NAME
+from raft_exporter.health.moment.moment import ClusterMoment
+from raft_exporter.health.past import Past, Topic, local_condition
+from raft_exporter.health.problems.of_members import restart_left
+from raft_exporter.health.problems.present import PresentProblem, cause_named
+
+
+def find(moment: ClusterMoment, past: Past) -> Iterator[PresentProblem]:
+    """Yield the problems. If several sidecars see one, the one whose wait ends first counts."""
+    found: dict[tuple[str, str], PresentProblem] = {}
+    for problem in _all(moment, past):
+        earlier = found.setdefault(problem.key, problem)
+        if (problem.is_muted, max(problem.due_in, 0)) < (earlier.is_muted, max(earlier.due_in, 0)):
+            found[problem.key] = problem
+    return iter(found.values())
+
+
+def _all(moment: ClusterMoment, past: Past) -> Iterator[PresentProblem]:
+    for node, entry in moment.witnesses.row.items():
+        # A sidecar of a later version may have further checks.
+        for fault in sorted(each for each in entry.seen.faults if entry.is_fresh and each.check in BY_NAME):
+            check = BY_NAME[fault.check]
+            gravity, seen = gravity_of(check), past.of(*local_condition(node, fault)).episode()
+            due_in = fault.wait - seen.total
+            if gravity is Gravity.WORK:
+                # An outage can cause such a fault, as a server without a leader can't check a token.
+                due_in = fault.wait + TICKET_WAIT - seen.since(past.of(Topic.PAGED).end).total
+            is_disabled = check.name in entry.seen.settings.disabled
+            restart_in = restart_left(fault.peer, moment, past) if check.waits_for_restart else -inf
+            yield PresentProblem(
+                # The hosts share some repairs, such as a new token, so one alert is enough.
+                check.name if check.delivery.is_shared else f"{check.name} of {fault.peer}",
+                check,
+                gravity,
+                seen.start,
+                max(due_in, restart_in + TICKET_WAIT),
+                fault.peer,
+                cause=cause_named(check, fault.cause),
+                local=(node, fault),
+                active_in=fault.wait - seen.total,
+                restart_in=restart_in,
+                is_muted=is_disabled,
+                is_disabled=is_disabled,
+            )
