@@ -11,7 +11,7 @@ from lab.faults import frozen, killed, stalled_leader, stalled_log
 from lab.raftnodes.cluster import Cluster
 from raft_exporter.cluster.states import State
 from raft_exporter.demo.cluster import DemoNode
-from raft_exporter.demo.writer import Writer
+from raft_exporter.demo.writer import DemoWriter
 
 
 @contextlib.contextmanager
@@ -25,7 +25,7 @@ def kill(_cluster: Cluster, victim: DemoNode) -> Iterator[None]:
 @contextlib.contextmanager
 def stall_follower(cluster: Cluster, victim: DemoNode) -> Iterator[None]:
     """Stall the log store of the node while the leader writes 20 entries per second."""
-    with stalled_log(victim), Writer([cluster.leader()], per_second=20):
+    with stalled_log(victim), DemoWriter([cluster.leader()], per_second=20):
         yield
 
 

@@ -30,7 +30,7 @@ from raft_exporter.demo.timeline import (
     from_sidecar,
     merge,
 )
-from raft_exporter.demo.writer import Writer
+from raft_exporter.demo.writer import DemoWriter
 from raft_exporter.runtime.errors import ClientError, ConfigError, DemoError
 from raft_exporter.views.api_responses import MAX_EVENTS
 
@@ -69,7 +69,7 @@ def run_demo(
         watch = Watch(
             {"demo": cluster.targets}, shipped_rules(home), "1s", alertmanager_example(receiver.url)
         )
-        monitoring, writer = DemoMonitoring(home, watch), Writer(cluster.nodes.values())
+        monitoring, writer = DemoMonitoring(home, watch), DemoWriter(cluster.nodes.values())
         with cluster, receiver, monitoring, writer:
             demo = _Demo(cluster, monitoring, receiver, writer, received)
             if check:
@@ -146,7 +146,7 @@ class _Demo:
         cluster: RaftCluster[Any],
         monitoring: DemoMonitoring,
         receiver: Receiver,
-        writer: Writer,
+        writer: DemoWriter,
         received: Collection[int],
     ) -> None:
         self._cluster = cluster

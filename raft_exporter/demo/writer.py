@@ -22,7 +22,7 @@ class Write(NamedTuple):
     committed: bool
 
 
-class Writer:
+class DemoWriter:
     """Writes some keys per second to the leader while the context is open.
 
     ``committed`` and ``failed`` count the writes that began after :meth:`reset`.

@@ -146,6 +146,7 @@ class HealthChecks:
         inputs = self._inputs(state, now)
         self._observe(inputs)
         before, log, time = self.second, state.observations, now + state.paused_for
+        shown = self._preview.moment
         self.second = self._playback.until(log, time)
         self._preview = self._playback.preview(log, time)
         if self.second is not before:
@@ -154,6 +155,9 @@ class HealthChecks:
             self.series = next_series(self.series, writer, self.witness(state))
             self._record_writes(inputs, min(self.second.now - before.now, 2))
         self.maintenance.update(inputs, self._preview.moment)
+        is_calm = self.effect is Effect.HEALTHY and not (self._preview.problems or self.episodes.open)
+        if is_calm and self._preview.moment is shown and (self.second is before or self.second.now % 2):
+            return [], []  # to save CPU time, an unchanged healthy cluster gets a verdict only every 2 s
         verdict = self._verdict(inputs)
         self.effect = self.status(verdict).effect
         return self.episodes.update(verdict)

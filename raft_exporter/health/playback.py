@@ -62,7 +62,11 @@ class Playback:
     def until(self, log: Log, now: float) -> Second:
         """Return the last whole second before ``now``. Seconds with late observations are played again."""
         seconds, last = self._seconds, floor(now)
-        while seconds and (seconds[-1].now >= log.changed_from or seconds[-1].now < last - WINDOW):
+        if seconds and seconds[-1].now < last - WINDOW:
+            seconds.clear()
+        # The first second of a whole window stays, because it has the alerts that are older than the log.
+        kept = 1 if len(seconds) == WINDOW else 0
+        while len(seconds) > kept and seconds[-1].now >= log.changed_from:
             seconds.pop()
         log.changed_from = inf
         if not seconds:

@@ -35,7 +35,7 @@ from lab.raftnodes.namespace_cluster import NamespaceCluster
 from raft_exporter.cluster.states import State
 from raft_exporter.demo.cluster import until
 from raft_exporter.demo.receiver import Notification
-from raft_exporter.demo.writer import Writer
+from raft_exporter.demo.writer import DemoWriter
 from raft_exporter.runtime.errors import DemoError
 from tests.chaos import verdict
 from tests.chaos.pages import wrong_pages
@@ -128,7 +128,7 @@ class Campaign:
     def __enter__(self) -> Self:
         with ExitStack() as stack:
             stack.enter_context(self._cluster)
-            self._writer = stack.enter_context(Writer(self._cluster.nodes.values()))
+            self._writer = stack.enter_context(DemoWriter(self._cluster.nodes.values()))
             reader = Reader(self._cluster.hosts, _POLL, self._timeline.add)
             stack.callback(reader.stop)
             reader.start()

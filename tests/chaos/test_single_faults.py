@@ -10,7 +10,7 @@ from lab.raftnodes.expected_states import World, expected
 from lab.raftnodes.fault_kinds import LINK_FAULTS, NODES, SIDECAR_FAULTS, Fault, Kind
 from lab.raftnodes.namespace_cluster import NamespaceCluster
 from raft_exporter.demo.cluster import until
-from raft_exporter.demo.writer import Writer
+from raft_exporter.demo.writer import DemoWriter
 from tests.chaos import verdict
 from tests.chaos.reader import Reader
 from tests.chaos.timeline import Timeline
@@ -74,7 +74,7 @@ def test_each_sidecar_reports_what_it_can_know(watched, case):
     faults = [Fault(kind, order[each], order[-1] if kind in LINK_FAULTS else "", 0.0) for each in positions]
     with ExitStack() as stack:
         if kind is Kind.HUNG_STORE:
-            stack.enter_context(Writer(cluster.nodes.values()))
+            stack.enter_context(DemoWriter(cluster.nodes.values()))
         for fault in faults:
             cluster.begin(fault)
             stack.callback(cluster.end, fault)

@@ -5,6 +5,7 @@ from itertools import count
 from raft_exporter.cluster.observation import ObservedSettings, SeenMember, SidecarObservation, Sight
 from raft_exporter.cluster.observation_log import Author, Log, LogEntry
 from raft_exporter.health.moment.moment import assess
+from raft_exporter.health.playback import Playback
 
 NODES = "n1", "n2", "n3"
 DOWN, GONE = SeenMember(sight=Sight.DOWN), SeenMember(sight=Sight.GONE)
@@ -26,9 +27,9 @@ class Host:
     _numbers = count()
 
     def __init__(self, node, now):
-        self.process, self.log, self.story = Author(node, next(self._numbers)), Log(), Story()
+        self.process, self.log, self.playback = Author(node, next(self._numbers)), Log(), Playback()
         self.started = now
-        self.second = self.story.until(self.log, 0)
+        self.second = self.playback.until(self.log, 0)
 
 
 class Hosts:
@@ -57,16 +58,22 @@ class Hosts:
                 self._observe(node, host, fields | dict(own).get(node, {}))
             connected = [host for node, host in running.items() if node not in cut_off]
             for host, other in ((host, other) for host in connected for other in connected):
-                host.log.merge(dict(other.log.streams), other.started - host.started)
+                if other is not host:
+                    self._fetch(host, other)
             for host in running.values():
-                host.second = host.story.until(host.log, self.now - host.started)
+                host.second = host.playback.until(host.log, self.now - host.started)
             self.sent += [
                 (self.now - self.began, *each[:3]) for each in self.alerts() if each not in self._open
             ]
             self._open = set(self.alerts())
         return self
 
+    def _fetch(self, host, other):
+        is_whole = other.process.node not in host.log.complete
+        excerpt = other.log.excerpt(other.process, self.now - other.started, is_whole=is_whole)
+        host.log.merge(other.process.node, excerpt, self.now - host.started)
+
     def _observe(self, node, host, fields):
         now = self.now - host.started
-        known = {"hears": host.log.heard(now) | {node}, "minutes": host.second.past.minutes}
+        known = {"hears": host.log.heard(now) | {node}, "began": host.second.past.old_starts}
         host.log.add(host.process, seen(nodes=self.nodes, settings=self.settings, **known, **fields), now)

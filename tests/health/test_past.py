@@ -37,8 +37,16 @@ def test_only_the_last_time_outlasts_the_window():
     assert past.of(*OUT).lengths == [1]
 
 
-def test_a_new_sidecar_takes_the_age_of_an_old_fault_from_an_observation():
-    minutes = past_of("#" * 1250).minutes
-    assert (past_of("#" * 600).minutes, minutes) == ({}, {OUT: 20})
-    assert past_of("##").then(frozenset([OUT]), minutes).of(*OUT).lasted == 1200
-    assert past_of("##").then(frozenset(), minutes).of(*OUT).total == 2
+def test_a_new_sidecar_takes_the_start_of_an_old_fault_from_an_observation():
+    assert (past_of("#" * 600).old_starts, past_of("..." + "#" * 1250).old_starts) == ((), ((*OUT, 4),))
+    assert past_of("##").then(frozenset([OUT]), {OUT: -1197}).of(*OUT).lasted == 1200
+    assert past_of("##").then(frozenset(), {OUT: -1197}).of(*OUT).total == 2
+
+
+def test_a_start_that_differs_only_by_the_delay_of_a_report_stays():
+    assert past_of("##").then(frozenset([OUT]), {OUT: -0.5}).of(*OUT).start == 1
+
+
+def test_overlapping_times():
+    trace, other = past_of(".##..##..##").of(*OUT), past_of("......#....").of(*OUT)
+    assert trace.overlapping(other).spans == ((6, 8),)

@@ -49,7 +49,7 @@ def test_a_restart_time_of_half_an_hour_survives_the_restart_of_each_sidecar():
     hosts.run(1200, **away).restart("n2")
     hosts.run(60, **away).restart("n1")
     ((second, *labels),) = hosts.run(700, **away).sent
-    assert (tuple(labels), 1795 < second < 1925) == (RISK, True)
+    assert (second, tuple(labels)) == (1803, RISK)
 
 
 def test_the_restart_time_begins_again_after_an_outage_that_has_paged():
@@ -97,7 +97,7 @@ def test_writes_that_may_stop_page_again_when_they_do():
 
 
 def test_short_outages_page_when_they_are_more_than_a_rolling_restart_causes():
-    hosts = Hosts(heartbeat_timeout=5)
+    hosts = Hosts(election=27.5)
     for _ in range(4):
         hosts.run(8, leader="").run(12)
     assert hosts.sent == []
@@ -179,3 +179,13 @@ def test_each_short_outage_counts_from_before_the_probes_noticed_it():
     for _ in range(10):  # writes hang for 19 s of each 90 s
         hosts.run(3, probe=Probe.WAITING).run(14, probe=Probe.FAILS).run(73, probe=Probe.QUICK)
     assert [check for _, check, *_ in hosts.sent] == ["commit_slow"]
+
+
+def test_an_outage_keeps_its_start_while_no_sidecar_runs():
+    hosts = Hosts().run(100, **NO_QUORUM).run(60, silent=NODES).run(5, **NO_QUORUM)
+    assert (hosts.hosts["n2"].second.past.of(Work.BLOCKED).lasted, len(hosts.sent)) == (164, 1)
+
+
+def test_a_sidecar_that_was_paused_for_an_hour_gets_the_start_of_an_outage_from_the_others():
+    hosts = Hosts().run(2400, silent=["n3"]).run(1200, silent=["n3"], **NO_QUORUM).run(3, **NO_QUORUM)
+    assert {host.second.past.of(Work.BLOCKED).lasted for host in hosts.hosts.values()} == {1202}

@@ -13,7 +13,7 @@ from lab.raftnodes.cluster import Settings
 from raft_exporter.cli.restarted_servers import RestartedServer
 from raft_exporter.cli.safe_to_restart import next_advice, wait_until_safe
 from raft_exporter.demo.cluster import until
-from raft_exporter.demo.writer import Writer
+from raft_exporter.demo.writer import DemoWriter
 from tests.integration.scrape import PATIENCE, until_healthy, until_state
 
 pytestmark = pytest.mark.lab
@@ -32,7 +32,7 @@ def test_one_node_after_the_other_restarts_and_the_leader_last(home, raftnodes):
     cluster = home.cluster(Settings(store="bolt"), size=5)
     until_healthy(cluster)
     leader, left, order = cluster.leader(), list(cluster.nodes), []
-    with Writer(cluster.nodes.values()) as writer:
+    with DemoWriter(cluster.nodes.values()) as writer:
         while left:
             client = cluster.sidecars[left[-1]].client
             advice = wait_until_safe(partial(advice_of, client, left), PATIENCE)[""]
@@ -95,7 +95,7 @@ def test_the_next_node_waits_until_the_previous_one_has_caught_up(home, raftnode
     until_healthy(cluster)
     leader, (slow, other) = cluster.leader(), cluster.followers()
     sidecar = cluster.sidecars[leader.id].client
-    with Writer(cluster.nodes.values()):
+    with DemoWriter(cluster.nodes.values()):
         slow.stop()
         leader.fault(slow.id, "stall")
         slow.start()
