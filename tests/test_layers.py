@@ -14,25 +14,23 @@ from tests.package_files import PACKAGE, ROOT, modules
 
 LAYERS: Final = (
     *("__main__", "cli", "demo", "sidecar", "conclusions", "web", "views", "storage", "sources", "config"),
-    *("core", "health", "cluster", "runtime", "__init__"),
+    *("health", "cluster", "runtime", "__init__"),
 )
 """The layers from top to bottom. A module imports only from its own layer and from lower ones."""
 
 HEALTH: Final = (
-    *(
-        "__init__",
-        "alert_timers",
-        "inputs",
-        "history",
-        "voters",
-        "write_sentences",
-        "checks",
-        "problems",
-        "verdict",
-    ),
-    *("maintenance", "outage_watch", "absences", "alerts", "pipeline", "advice"),
+    *("__init__", "alert_timers", "inputs", "history", "write_sentences"),
+    *("observing.voter_input", "observing.following", "observing.participation", "observing.cause_signs"),
+    *("checks", "moment", "maintenance", "observing", "past", "outages", "alerts.gravity", "problems"),
+    *("alerts", "playback", "texts", "alerts.series", "verdict", "episodes", "pipeline", "advice"),
 )
-"""The steps of health/ in the order of its data flow. A module imports from no later step."""
+"""The steps of health/ in the order of their imports. A module imports from no later step.
+
+A module belongs to the step of its folder, unless it is listed itself.
+"""
+
+DECIDING: Final = ("moment", "past", "problems", "alerts.open_alerts", "playback")
+"""The parts of health/ that read only the log, so that all sidecars decide the same."""
 
 WITHOUT_IO = {
     "msgspec",
@@ -98,7 +96,7 @@ def test_no_module_imports_from_a_higher_layer(path: Path) -> None:
     assert [module for module in imports(path) if is_own(module) and layer(module) < own_layer] == []
 
 
-PURE = ("cluster", "health", "core")
+PURE = ("cluster", "health")
 CORE = [path for folder in PURE for path in sorted((PACKAGE / folder).rglob("*.py"))]
 
 
@@ -110,7 +108,8 @@ def test_the_core_imports_no_io_no_clock_and_no_other_folder(path: Path) -> None
 
 
 def step(module: str) -> int:
-    return HEALTH.index([*module.split("."), "__init__"][2])
+    name = module.removeprefix("raft_exporter.health").removeprefix(".") or "__init__"
+    return HEALTH.index(name if name in HEALTH else name.partition(".")[0])
 
 
 def folders(path: Path) -> set[str]:
@@ -118,7 +117,9 @@ def folders(path: Path) -> set[str]:
 
 
 def test_every_part_of_health_is_a_step_of_its_data_flow() -> None:
-    assert folders(PACKAGE / "health") | {path.stem for path in PACKAGE.glob("health/*.py")} == set(HEALTH)
+    parts = folders(PACKAGE / "health") | {path.stem for path in PACKAGE.glob("health/*.py")}
+    assert parts == {name for name in HEALTH if "." not in name}
+    assert {f"raft_exporter.health.{name}" for name in HEALTH if "." in name} <= names()
 
 
 @pytest.mark.parametrize("path", sorted(PACKAGE.glob("health/**/*.py")), ids=name_of)
@@ -128,11 +129,19 @@ def test_no_module_of_health_imports_from_a_later_step(path: Path) -> None:
 
 
 @pytest.mark.parametrize(
-    ("folder", "readers"), [("inputs", []), ("history", ["trends"]), ("voters", ["voter_input"])]
+    ("folder", "readers"), [("inputs", []), ("history", ["slow_writes", "trends", "write_meter"])]
 )
-def test_in_the_first_steps_at_most_one_module_reads_the_cluster_state(folder, readers) -> None:
-    paths = PACKAGE.glob(f"health/{folder}/*.py")
+def test_in_the_first_steps_few_modules_read_the_cluster_state(folder, readers) -> None:
+    paths = sorted(PACKAGE.glob(f"health/{folder}/*.py"))
     assert [path.stem for path in paths if "raft_exporter.cluster.state" in imports(path)] == readers
+
+
+@pytest.mark.parametrize("part", DECIDING)
+def test_a_deciding_layer_does_not_read_the_state_of_its_own_sidecar(part) -> None:
+    paths = [path for path in CORE if f"{name_of(path)}.".startswith(f"raft_exporter.health.{part}.")]
+    local = {"cluster.state", "cluster.member", "health.inputs.sidecar_status", "health.history.trends"}
+    assert paths
+    assert not {module.removeprefix("raft_exporter.") for path in paths for module in imports(path)} & local
 
 
 def test_the_tests_of_health_have_its_folders() -> None:

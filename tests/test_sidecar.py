@@ -12,6 +12,7 @@ from msgspec.structs import replace
 
 from raft_exporter.cli.replay import replay
 from raft_exporter.cluster.evidence import ClusterIdentity, NodeIdentity, Server
+from raft_exporter.cluster.observation_log import StoredLog
 from raft_exporter.cluster.override import Override
 from raft_exporter.cluster.saved_state import Memory, RememberedMember
 from raft_exporter.cluster.states import Reason, State
@@ -21,6 +22,7 @@ from raft_exporter.runtime.errors import StartError
 from raft_exporter.sidecar import Sidecar
 from raft_exporter.storage.database import Stored
 from raft_exporter.storage.evidence_log import read_records
+from tests.cluster.observations import LED, N2, log_of
 from tests.running_sidecar import H, RaftPort, config, configuration, connect_observer, running, states
 from tests.waiting import until
 
@@ -147,6 +149,15 @@ async def test_the_stored_state_of_another_node_is_not_restored(caplog: pytest.L
         assert "the stored state belongs to another node" in caplog.text
         sidecar._restore(Stored(Memory("n1", (member,)), wall, (override,)))
         assert [each.set_at for each in sidecar.overrides.active()] == [override.set_at]
+
+
+@pytest.mark.parametrize(("ago", "is_used"), [(10, True), (1000, False), (-60, False)])
+async def test_the_stored_log_is_used_unless_it_is_old_or_from_the_future(ago, is_used) -> None:
+    async with running(config(NodeConfig(id="n1", heartbeat_timeout=H))) as (sidecar, _):
+        excerpt = log_of(N2, (range(5), LED)).excerpt(N2, 4, is_whole=True)
+        sidecar._restore(Stored(observations=StoredLog(sidecar._wall() - ago, excerpt)))
+        ages = [each.age for each in sidecar._to_store().observations.log.streams if each.node == "n2"]
+        assert ages == [pytest.approx(ago, abs=5)] * is_used
 
 
 async def test_the_identity_outlasts_a_restart_and_a_new_node_id_and_an_acceptance_has_one_event(

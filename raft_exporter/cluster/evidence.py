@@ -459,6 +459,7 @@ class ProbeResult(Struct, frozen=True, tag=True):
     - ``knows_removal``: the member's sidecar has no report, because its server regards itself as removed.
     - ``has_ticket``: the member's sidecar has no report, but has an open alert.
     - ``lacks_volume``: the member's sidecar has no report, but knows that the data volume is missing.
+    - ``other_version``: the member's sidecar has a report, but in another version of the format.
     - ``new_ip``: this is the first result since the member's host name has resolved to a different IP
       address.
     - ``sign`` is why the probe failed, if the error shows that.
@@ -486,6 +487,7 @@ class ProbeResult(Struct, frozen=True, tag=True):
     knows_removal: bool = False
     has_ticket: bool = False
     lacks_volume: bool = False
+    other_version: bool = False
 
 
 class ReportedMember(Struct, frozen=True):

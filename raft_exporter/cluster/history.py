@@ -93,6 +93,11 @@ class History:
         """The last report of each member and its time, even if that member is now in another cluster."""
 
     @property
+    def is_restored(self) -> bool:
+        """Whether the record comes from the database."""
+        return self._restored_at > NEVER
+
+    @property
     def had_data(self) -> bool:
         """Whether this sidecar has ever known the cluster with data."""
         return bool(self.identity.ids) or self.mark.index is not None

@@ -504,6 +504,8 @@ class Member:
             self.evidence.sidecar_host_at = max(self.evidence.sidecar_host_at, host_at)
             if result.outcome is Outcome.OK:
                 self.sidecar_at, self.has_sidecar = at, True
+            # That sidecar may know of a maintenance or a fault, so a restart must wait for its report.
+            self.has_sidecar |= result.other_version
             is_silent = result.outcome in {Outcome.REFUSED, Outcome.TIMEOUT}
             self.has_silent_sidecar = is_silent and self.sidecar_at > NEVER
             self.sidecar_times_out = self.has_silent_sidecar and result.outcome is Outcome.TIMEOUT

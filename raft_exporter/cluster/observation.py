@@ -11,6 +11,8 @@ MAX_CHANGES: Final = 600
 """The most changes that the log keeps of one process."""
 MAX_STREAMS: Final = 100
 """The most processes whose observations the log keeps."""
+MAX_AGE: Final = 1e9
+"""The most seconds between two times of a stream. With that limit, each time can be shown as a date."""
 
 Names = Annotated[frozenset[Name], Meta(max_length=MAX_ENTRIES)]
 Time = Annotated[float, Meta(ge=-1e12, le=1e12)]
@@ -132,7 +134,7 @@ class LocalFault(Struct, frozen=True, order=True, omit_defaults=True):
     peer: Name = ""
     cause: Name = ""
     wait: Age = 0.0
-    attempt: Age = 0.0
+    attempt: float = 0.0
 
 
 class ObservedSettings(Struct, frozen=True, omit_defaults=True):
@@ -187,6 +189,15 @@ class LogChange(Struct, frozen=True):
     at: Time
     seen: SidecarObservation | None
 
+    @property
+    def entries(self) -> int:
+        """The size of this change: the number of its member views, signs, faults and so on."""
+        if (seen := self.seen) is None:
+            return 1
+        of_members = seen.members, seen.hears, seen.overridden, seen.in_maintenance
+        others = seen.signs, seen.faults, seen.cannot_tell, seen.settings.disabled, seen.began
+        return 1 + sum(map(len, (*of_members, *others)))
+
 
 class StreamExcerpt(Struct, frozen=True, omit_defaults=True):
     """The latest changes that one ``process`` of the sidecar of a ``node`` has observed.
@@ -198,7 +209,7 @@ class StreamExcerpt(Struct, frozen=True, omit_defaults=True):
     node: Id
     process: Count
     until: Time
-    age: Time = 0.0
+    age: Annotated[float, Meta(ge=0, le=MAX_AGE)] = 0.0
     after: Time | None = None
     """The time of the last change that is left out. A reader that lacks it asks for the whole log."""
     changes: Annotated[tuple[LogChange, ...], Meta(max_length=MAX_CHANGES)] = ()

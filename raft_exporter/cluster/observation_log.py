@@ -6,7 +6,7 @@ stream knows how far that clock differs from its holder's, so the hosts' clocks 
 
 from bisect import bisect_right
 from collections import Counter
-from collections.abc import Collection
+from collections.abc import Callable, Collection
 from math import inf
 from typing import Final, NamedTuple
 
@@ -14,6 +14,7 @@ from msgspec import Struct
 from msgspec.structs import replace
 
 from raft_exporter.cluster.observation import (
+    MAX_AGE,
     MAX_CHANGES,
     MAX_STREAMS,
     LogChange,
@@ -30,8 +31,10 @@ _INSTANT: Final = 0.001
 """Seconds between two changes of a stream at least, because its time identifies a change."""
 _RECENT: Final = 6.0
 """Seconds for which each report repeats a change. A sidecar that misses more asks for the whole log."""
-_MOST_VIEWS: Final = 3000
-"""The most views of members in the whole log as it is sent. That keeps a report below its size limit."""
+_ENTRIES_OF_NODE: Final = 30_000
+"""The most entries that the log keeps of all processes of one node. That limits the memory."""
+_ENTRIES_OF_EXCERPT: Final = 12_000
+"""The most entries in a report or in the database. With UUIDs as ids, these are about 500 kB."""
 _DRIFT: Final = 1.0
 """Seconds by which the difference of two clocks must change until a copy follows. Reports vary in delay."""
 
@@ -117,77 +120,108 @@ class Log:
 
     def excerpt(self, own: Author | None, now: float, *, is_whole: bool = False) -> LogExcerpt:
         """Return the recent changes, or the whole log. The last change of ``own`` is always included."""
-        streams = {
-            process: stream
-            for process, stream in self.streams.items()
-            if process.node and (is_whole or now - stream.end < _RECENT)
-        }
-        views = sum(
-            max(len(each.seen.members) if each.seen else 0 for each in stream.changes) + 1
-            for stream in streams.values()
-        )
-        most = max(_MOST_VIEWS // max(views, 1), 2)
         found = []
-        for process, stream in streams.items():
-            count = len(stream.changes)
-            first = 0 if is_whole else stream.count_until(now - _RECENT - stream.offset)
-            first = min(max(first, count - most), count - (process == own))
-            after = stream.changes[first - 1].at if first else None
-            age = round(now - stream.end, 3)
-            found.append(StreamExcerpt(*process, stream.until, age, after, stream.changes[first:]))
-        return LogExcerpt(tuple(found), is_whole)
+        for process, stream in self.streams.items():
+            if process.node and (is_whole or now - stream.end < _RECENT):
+                # The offset of a copy can be up to a second too large, so its end can be in the future.
+                age = min(max(round(now - stream.end, 3), 0.0), MAX_AGE)
+                whole = StreamExcerpt(*process, stream.until, age, changes=stream.changes)
+                recent = len(stream.changes) - stream.count_until(now - _RECENT - stream.offset)
+                found.append(whole if is_whole else _last(whole, max(recent, int(process == own))))
+        excerpt, node = LogExcerpt(tuple(found), is_whole), own.node if own else ""
+        return newest_of(excerpt, node, _ENTRIES_OF_EXCERPT, lambda change: change.entries)
 
     def merge(self, sender: str, excerpt: LogExcerpt, made_at: float) -> None:
         """Take an excerpt from the sidecar of the node ``sender``. ``made_at`` is a time of this sidecar."""
         for theirs in excerpt.streams:
             process = Author(theirs.node, theirs.process)
             ours = self.streams.get(process)
+            if ours is None and theirs.node != sender and self._is_full():
+                continue
             has_gap = theirs.after is not None and (ours is None or theirs.after > ours.changes[-1].at)
             if has_gap:
                 self.complete.discard(sender)
-            if theirs.changes or not (ours is None or has_gap):
+            # Across a gap, our last observation would seem confirmed for all the time that we have missed.
+            may_skip_gap = ours is None or excerpt.is_whole
+            if (theirs.changes and may_skip_gap) or not (ours is None or has_gap):
                 self._put(process, _merged(ours, theirs, made_at))
         if excerpt.is_whole:
             self.complete.add(sender)
 
     def forget(self, members: Collection[str], now: float) -> None:
         """Drop the streams that have ended before the window, except for the last one of each member."""
-        last = {process.node: process for process in self.streams if process.node in members}
+        last = {process.node: process for process in self._by_end() if process.node in members}
         self.complete &= last.keys()
         for process, stream in list(self.streams.items()):
             if stream.end < now - WINDOW and last.get(process.node) != process:
                 del self.streams[process]
 
     def row(self, time: float) -> Row:
-        """Return the last observation of each node's sidecar before a time."""
-        entries = ((process.node, stream.entry_at(time)) for process, stream in self.streams.items())
-        return {node: entry for node, entry in entries if entry}
+        """Return the last observation of each node's sidecar before a time.
+
+        A fresh one takes precedence. After a wrong system clock, the streams from the database can seem
+        newer than that of the process that runs.
+        """
+        row: Row = {}
+        for process, stream in self.streams.items():
+            entry, other = stream.entry_at(time), row.get(process.node)
+            if entry and (entry.is_fresh or other is None or not other.is_fresh):
+                row[process.node] = entry
+        return row
 
     def heard(self, now: float) -> frozenset[str]:
         """Return the nodes whose sidecars have a fresh observation."""
         return frozenset(each.node for each, stream in self.streams.items() if now <= stream.end + FRESH)
 
+    def _is_full(self) -> bool:
+        """Return whether a further stream would displace the only one of a node."""
+        return len({process.node for process in self.streams}) >= MAX_STREAMS
+
+    def _by_end(self) -> list[Author]:
+        return sorted(self.streams, key=lambda process: self.streams[process].end)
+
     def _put(self, process: Author, new: Stream) -> None:
         old = self.streams.get(process)
-        if old is None or old.offset != new.offset:
-            self.streams[process] = new
-            by_start = sorted(self.streams.items(), key=lambda item: item[1].start)
-            # A sidecar that keeps crashing loses its oldest streams, and not those of the others.
-            if len(by_start) > MAX_STREAMS:
-                ((node, _),) = Counter(each.node for each in self.streams).most_common(1)
-                by_start.remove(next(item for item in by_start if item[0].node == node))
-            self.streams, self.changed_from = dict(by_start), min(self.changed_from, new.start)
-            return
-        if new.changes is not old.changes:
-            known = {change.at for change in old.changes}
-            first = next((change.at for change in new.changes if change.at not in known), inf)
-            self.changed_from = min(self.changed_from, first + new.offset)
-            # The last two changes before the window have the observation with which the window begins.
-            outdated = max(new.count_until(new.until - WINDOW) - 2, len(new.changes) - MAX_CHANGES, 0)
-            new = new._replace(changes=new.changes[outdated:])
         self.streams[process] = new
-        if new.until > old.until:
-            self.changed_from = min(self.changed_from, old.end + FRESH)
+        self.changed_from = min(self.changed_from, _first_difference(old, new))
+        if old is None or old.changes is not new.changes or old.offset != new.offset:
+            self._trim(process.node)
+            self.streams = dict(sorted(self.streams.items(), key=lambda item: item[1].start))
+
+    def _trim(self, node: str) -> None:
+        """Drop the oldest changes of a node. A sidecar that floods the log displaces only its own past."""
+        if len(self.streams) > MAX_STREAMS:
+            counts = Counter(process.node for process in self.streams)
+            del self.streams[max(self._by_end(), key=lambda process: counts[process.node])]
+        room = _ENTRIES_OF_NODE
+        for process in (each for each in reversed(self._by_end()) if each.node == node):
+            stream = self.streams[process]
+            # The last two changes before the window have the observation with which the window begins.
+            first = max(stream.count_until(stream.until - WINDOW) - 2, len(stream.changes) - MAX_CHANGES, 0)
+            kept = 0
+            for change in reversed(stream.changes[first:]):
+                room -= change.entries
+                kept += room >= 0
+            if kept:
+                self.streams[process] = stream._replace(changes=stream.changes[-kept:])
+            else:
+                del self.streams[process]
+
+
+def _first_difference(old: Stream | None, new: Stream) -> float:
+    """Return the holder's earliest time whose row is outdated by a new copy of a stream.
+
+    A new offset counts only from the end of the stream on, because playing the whole window again is costly.
+    """
+    if old is None:
+        return new.start
+    times = [old.end + FRESH] if new.until > old.until else []
+    if new.offset != old.offset:
+        times += old.end, new.end
+    if new.changes is not old.changes:
+        known = {change.at for change in old.changes}
+        times += (change.at + new.offset for change in new.changes if change.at not in known)
+    return min(times, default=inf)
 
 
 def _merged(ours: Stream | None, theirs: StreamExcerpt, made_at: float) -> Stream:
@@ -205,6 +239,33 @@ def _merged(ours: Stream | None, theirs: StreamExcerpt, made_at: float) -> Strea
 def only_of(excerpt: LogExcerpt, nodes: Collection[str]) -> LogExcerpt:
     """Return an excerpt with only the observations that the sidecars of some ``nodes`` have made."""
     return replace(excerpt, streams=tuple(each for each in excerpt.streams if each.node in nodes))
+
+
+def newest_of(excerpt: LogExcerpt, own: str, room: int, size: Callable[[LogChange], int]) -> LogExcerpt:
+    """Return an excerpt with as many changes as fit into ``room``, by the ``size`` of each.
+
+    The present comes before the past: first the last changes of the node ``own``, then the last change of
+    each other stream, and then all other changes, newest first.
+    """
+    ranked = []
+    for number, stream in enumerate(excerpt.streams):
+        for place, change in enumerate(reversed(stream.changes)):
+            rank = 2 if place else int(stream.node != own)
+            ranked.append((rank, stream.age + (stream.until - change.at), place, number, size(change)))
+    kept: Counter[int] = Counter()
+    for *_, number, needed in sorted(ranked):
+        room -= needed
+        kept[number] += room >= 0
+    streams = (_last(stream, kept[number]) for number, stream in enumerate(excerpt.streams))
+    return excerpt if room >= 0 else replace(excerpt, streams=tuple(streams))
+
+
+def _last(stream: StreamExcerpt, count: int) -> StreamExcerpt:
+    """Return an excerpt with only the last ``count`` changes of another one."""
+    first = len(stream.changes) - count
+    if not first:
+        return stream
+    return replace(stream, after=stream.changes[first - 1].at, changes=stream.changes[first:])
 
 
 class StoredLog(Struct, frozen=True):

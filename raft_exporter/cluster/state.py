@@ -266,11 +266,8 @@ class ClusterState:
             for member in self.members.values()
         )
 
-    def report(self, now: float, checks: tuple[tuple[str, str], ...] = ()) -> Report | None:
-        """Return the report for the other sidecars, or None if the node's id is unknown.
-
-        ``checks`` are the active health checks of this sidecar, each with the member that it is about.
-        """
+    def report(self, now: float) -> Report | None:
+        """Return the report for the other sidecars, or None if the node's id is unknown."""
         if self.node.id is None:
             return None
         heartbeats = self.heartbeat_source(now)

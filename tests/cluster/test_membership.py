@@ -269,6 +269,7 @@ def test_a_member_that_was_removed_while_offline_is_shown_but_is_no_voter():
     assert (left.peer, left.after) == ("n3", None)
     assert story.table.members["n3"].removed
     assert story.state("n3") is State.OFFLINE
+    story.run(5.0, leading(), probe("n2"), refused("n3"))
     quorum = story.verdict().quorum
     assert (quorum.voters, quorum.failure_tolerance) == (2, 0)
     assert story.repeat(60.0, leading(), probe("n2"), refused("n3")) == [], "its series continue"

@@ -25,7 +25,7 @@ def test_a_report_contains_the_ages_of_direct_contacts(story):
         unconnected=11.0,
         never_connected=True,
     )
-    assert (sent.configuration, sent.checks) == (story.table.configuration, ())
+    assert sent.configuration == story.table.configuration
 
 
 def test_a_node_without_an_id_sends_no_report(story):

@@ -37,7 +37,7 @@ def responses_with_token(request: bytes) -> Sequence[bytes]:
 
 def responses_without_proof(secret: bytes) -> Callable[[bytes], Sequence[bytes]]:
     """Return a function that creates invalid reports and error responses with ``secret`` in them."""
-    document = b'{"version": 1, "node": {"id": "%b"}, "members": [], "%b": 1}' % (secret, secret)
+    document = b'{"version": 2, "node": {"id": "%b"}, "members": [], "%b": 1}' % (secret, secret)
     return lambda _: (
         _response(document, kind=b"application/json"),
         _response(secret, b"401 Unauthorized"),

@@ -41,7 +41,10 @@ RAFT_BOMB: Final = b"\xdc\xff\xff" * 1000
 """Nested lists. The header of each one announces 65,535 items."""
 
 TOKEN: Final = Secret("the-token-of-the-operators")
-REPORT: Final = b'{"version":1,"node":{"id":"n1"},"members":['
+REPORT: Final = b'{"version":2,"node":{"id":"n1"},"members":['
+STREAM: Final = (
+    b'],"observations":{"streams":[{"node":"n1","process":1,"until":1,"changes":[{"at":1,"seen":{"members":{'
+)
 HEARTBEATS: Final = b'"peer":"a","count":0,"last_age_ms":0,"sum_ms":0,"total":0,"buckets":['
 EVENT: Final = b'{"id":1,"at":1,"kind":"started","evidence":{'
 
@@ -97,6 +100,11 @@ CASES: Final = {
         lambda body: report.decode(body, 1.0, TOKEN),
         REPORT + b'],"overrides":[]}',
         lambda: with_proof(fill(report.MAX_BODY - 200, b"[", b"0,", b"0]")),
+    ),
+    "observations in a report": Case(
+        lambda body: report.decode(body, 1.0),
+        REPORT + STREAM + b"}}}]}]}}",
+        lambda: fill_with_numbers(report.MAX_BODY, REPORT + STREAM, b'"%d":{},', b'"a":{}}}}]}]}}'),
     ),
     "line of the observer": Case(
         stream.decode,

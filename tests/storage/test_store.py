@@ -19,6 +19,7 @@ import pytest
 from lab.programs import need
 from raft_exporter.cluster.evidence import Seat
 from raft_exporter.cluster.history import StoredHistory
+from raft_exporter.cluster.observation_log import StoredLog
 from raft_exporter.cluster.roster import StoredRoster
 from raft_exporter.config import StoreConfig
 from raft_exporter.health.history.write_periods import WritePeriod
@@ -27,6 +28,7 @@ from raft_exporter.storage import database
 from raft_exporter.storage import store as store_module
 from raft_exporter.storage.database import APPLICATION_ID, SCHEMA_VERSION, Stored
 from raft_exporter.storage.store import Store
+from tests.cluster.observations import LEADERLESS, LED, N1, log_of
 from tests.storage.sidecar import WALL, Sidecar, entry, memory, moved, override, replaced, running, stored_in
 from tests.waiting import until
 
@@ -609,10 +611,32 @@ async def test_the_mark_is_stored_without_an_event_and_without_a_full_write(path
     assert store.errors == 0
 
 
-def test_the_starts_of_the_problems_are_stored(tmp_path):
-    problems = StoredProblems(WALL, (ProblemAge("peer_offline", "n2", 92.0),))
-    database.write(tmp_path / "state.db", Stored(problems=problems), StoreConfig())
-    assert stored_in(tmp_path / "state.db").problems == problems
+def stored_log(*observations):
+    return StoredLog(WALL, log_of(N1, *observations).excerpt(N1, 20, is_whole=True))
+
+
+async def test_a_change_of_the_log_is_stored_without_an_event_and_keeps_the_schema(path, monkeypatch):
+    monkeypatch.setattr(store_module, "_PROGRESS_SECONDS", 0.01)
+    logs = [stored_log((range(10), LED))]
+    store = Store(
+        StoreConfig(path=str(path)), lambda: Stored(observations=logs[-1]), lambda _: None, lambda: WALL
+    )
+    await store.open()
+    assert stored_in(path).observations == logs[0]
+    logs.append(stored_log((range(10), LED), (range(18, 20), LEADERLESS)))
+    await until(lambda: stored_in(path).observations == logs[1])
+    await store.close()
+    assert (store.errors, rows(path, "PRAGMA user_version")) == (0, [(2,)])
+
+
+def test_an_unreadable_log_is_counted_and_the_rest_is_loaded(filled):
+    database.write(
+        filled,
+        Stored(roster=FILLED.roster, overrides=FILLED.overrides, observations=stored_log()),
+        StoreConfig(),
+    )
+    change(filled, """UPDATE observations SET value = '{"at": 1, "log": 7}'""")
+    assert database.load(filled, 10) == (FILLED, 1)
 
 
 @pytest.mark.parametrize(("writes_until", "later"), [(-60, 0), (200, 200)])

@@ -29,8 +29,13 @@ OVERRIDES = {"n3": "", "n4": "ignore"}
 
 EVENTS = ["started", *["state"] * 4, "override_set", "override_cleared", "override_set", "state"]
 
-NOT_REPLAYED = {".assessment.api_expired", ".assessment.covering", ".assessment.departed"}
-"""Fields of old reports that only the health checks have read. A replay does not run those checks."""
+OF_ASSESSMENT = (
+    *("api_expired", "covering", "departed", "voters", "confirming", "blind", "unsure", "unseen", "told"),
+    *("unverified", "resolved", "absences", "waiting", "at_risk", "misses_leader", "gaps", "applies_nothing"),
+    "outage_age",
+)
+NOT_REPLAYED = {".checks", ".causes", *(f".assessment.{name}" for name in OF_ASSESSMENT)}
+"""The conclusions in old reports. They are no evidence, so a replay does not need them."""
 
 
 def since(first):
@@ -77,16 +82,14 @@ def test_a_database_keeps_its_members_overrides_and_events(path):
 
 
 @with_host
-def test_the_database_of_a_host_keeps_its_history_and_its_problems(release, tmp_path):
+def test_the_database_of_a_host_keeps_its_history(release, tmp_path):
     path = Path(shutil.copy(release / "host-state.db", tmp_path))
-    (history,), (problems,) = values(path, "history"), values(path, "problems")
+    (history,) = values(path, "history")
     assert history["identity"]
     assert history["mark"]
-    assert problems["problems"]
     stored, unreadable = database.load(path, 2000)
     assert unreadable == 0
-    for old, new in (history, stored.history), (problems, stored.problems):
-        assert set(lost(old, json.loads(msgspec.json.encode(new)))) == set()
+    assert set(lost(history, json.loads(msgspec.json.encode(stored.history)))) == set()
 
 
 def test_a_database_keeps_an_event_of_a_later_release(first_database):

@@ -9,12 +9,19 @@ from tests.upgrade.releases import LAST, documented
 from tests.upgrade.sidecars import ROOT
 from tests.upgrade.surface import go, surface
 
+CONCLUSIONS = (
+    *("absences", "applies_nothing", "at_risk", "blind", "confirming", "gaps", "misses_leader", "resolved"),
+    *("outage_age_seconds", "told", "unseen", "unsure", "unverified", "voters", "waiting"),
+)
 REMOVED = {
     "command rules --without-inhibition": "`--without-inhibition`",
     "variable RAFT_EXPORTER_RULES_WITHOUT_INHIBITION": "RAFT_EXPORTER_RULES_WITHOUT_INHIBITION",
     "route GET /api/v1/cluster > .reporters[].sees": "`reporters[].sees`",
     "route GET /api/v1/report > .assessment.covering": "`assessment.covering`",
     "route GET /api/v1/report > .assessment.departed": "`assessment.departed`",
+    "alert RaftReportersDisagree": "RaftReportersDisagree",
+    "route GET /api/v1/report > .checks": "`/api/v1/report`",
+    **{f"route GET /api/v1/report > .assessment.{name}": "`/api/v1/report`" for name in CONCLUSIONS},
 }
 """What this version has removed on purpose: the start of its names, and the words in the changelog."""
 

@@ -100,7 +100,14 @@ class FetchLoop(ABC):
         # report never seems newer than it is.
         self._take(replace(report, age=took))
 
-    def _missed(self, outcome: Outcome, *, host_answered: bool, node: UnnamedNode = UNKNOWN_NODE) -> None:
+    def _missed(
+        self,
+        outcome: Outcome,
+        *,
+        host_answered: bool,
+        node: UnnamedNode = UNKNOWN_NODE,
+        other_version: bool = False,
+    ) -> None:
         self._failures += 1
         host_age = 0.0 if host_answered else None
         result = ProbeResult(self.peer, ProbeKind.SIDECAR, outcome, host_age=host_age)
@@ -112,6 +119,7 @@ class FetchLoop(ABC):
                 lacks_volume=node.lacks_volume,
                 knows_removal=node.removed,
                 has_ticket=node.has_ticket,
+                other_version=other_version,
             )
         )
 

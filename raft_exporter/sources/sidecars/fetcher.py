@@ -24,6 +24,7 @@ import aiohttp
 from msgspec import Struct
 
 from raft_exporter.cluster.evidence import OtherReport, Outcome, ProbeResult, Report
+from raft_exporter.cluster.states import NEVER
 from raft_exporter.runtime.errors import ReportError
 from raft_exporter.runtime.logs import event
 from raft_exporter.runtime.secret import Secret
@@ -45,6 +46,8 @@ PATH: Final = "/api/v1/report"
 
 _LOGGED_AFTER: Final = 3
 """How many requests in a row must fail before the sidecar logs a warning."""
+_WHOLE_LOG_EVERY: Final = 2.0
+"""The least seconds between two whole logs from one sidecar. Some gaps stay, if that log is too large."""
 _HEADERS: Final = {"Accept": "application/json", "Accept-Encoding": "identity"}
 _JSON: Final = "application/json"
 _STATUSES: Final = {401: "unauthorized", 429: "too_many_requests", 503: "no_node"}
@@ -109,6 +112,7 @@ class ReportFetcher(FetchLoop):
         If so, a refused connection to this URL shows that the member's host is up, even if the URL has a
         different host from the Raft address.
         """
+        self._whole_log_at = NEVER
         self._logged_up: bool | None = None
         """Whether the last log message said that reports arrive. None before the first message."""
 
@@ -129,6 +133,8 @@ class ReportFetcher(FetchLoop):
             self.hint = await self._scheme.explain(error) or self.hint
             return
         self._is_host_known, self._lacks_id, self.hint = True, False, ""
+        if message.report.observations and message.report.observations.is_whole:
+            self._whole_log_at = began
         self._received(message.report, took)
         for _ in range(message.refused):
             self._callbacks.rejected("override")
@@ -153,9 +159,10 @@ class ReportFetcher(FetchLoop):
 
     async def _fetch_once(self, patience: float) -> tuple[bytes, bool]:
         signed, required = self._signed_request(), self._trust.secrets is not None
+        may_ask = asyncio.get_running_loop().time() - self._whole_log_at >= _WHOLE_LOG_EVERY
         async with self._session.get(
             self.place.url + PATH,
-            params=None if self.has_log() else {WHOLE_LOG: "true"},
+            params={WHOLE_LOG: "true"} if may_ask and not self.has_log() else None,
             headers=self._headers(signed),
             allow_redirects=False,
             timeout=aiohttp.ClientTimeout(total=patience, sock_connect=self.timing.connect),
@@ -227,7 +234,12 @@ class ReportFetcher(FetchLoop):
             error.outcome is Outcome.BAD_ANSWER and not self._authenticates
         )
         is_same_host = self.place.on_host or self._is_host_known
-        self._missed(error.outcome, host_answered=answered and is_same_host, node=error.node)
+        self._missed(
+            error.outcome,
+            host_answered=answered and is_same_host,
+            node=error.node,
+            other_version=error.reason == "version",
+        )
         if error.node.cluster_id:
             self._callbacks.evidence(error.node.as_report(self.peer))
         self.hint = error.hint

@@ -19,6 +19,7 @@ REJECTIONS: Final = (
 """The reasons to reject a response, or an override in it.
 
 - ``broken``: not a complete HTTP response
+- ``version``: the other sidecar has another version of the report
 - ``no_node``: the other sidecar does not know its node yet
 - ``unauthorized``: the other sidecar requires a secret, or has a different one
 - ``too_many_requests``: its rate limit refuses requests
@@ -37,6 +38,8 @@ HINTS: Final = {
     # then closes the connection without sending a TLS alert.
     "broken": "no complete HTTP response: it may require TLS or a client certificate (reports.tls.cert_file)",
     "wrong_node": "another node's sidecar responds there",
+    "version": "it runs a version of raft-exporter with another report format: upgrade all sidecars of the "
+    "cluster",
 }
 """How to fix a problem, by reason."""
 CERTIFICATE_HINTS: Final[dict[Sign | None, str]] = {

@@ -47,12 +47,13 @@ from raft_exporter.cluster.limits import (
     Name,
 )
 from raft_exporter.cluster.names import HOST_NAME
-from raft_exporter.cluster.observation import LogExcerpt, Position
-from raft_exporter.cluster.observation_log import only_of
+from raft_exporter.cluster.observation import MAX_STREAMS, LogChange, LogExcerpt
+from raft_exporter.cluster.observation_log import newest_of, only_of
 from raft_exporter.cluster.override import FORCED, MAX_SECONDS, MAX_TEXT, Override
 from raft_exporter.runtime.errors import ReportError
 from raft_exporter.runtime.secret import Secret
 from raft_exporter.runtime.text import is_text, version_or_empty
+from raft_exporter.sources.sidecars.observations import is_valid, within_limits
 from raft_exporter.sources.sidecars.proof import overrides_are_proved, prove_overrides
 
 VERSION: Final = 2
@@ -61,6 +62,8 @@ WHOLE_LOG: Final = "whole_log"
 """The query parameter that asks for the whole log of observations, and not only for its recent changes."""
 MAX_BODY: Final = 1024 * 1024
 """The maximum size of a report in bytes."""
+_BYTES_OF_AFTER: Final = 40
+"""The most bytes of the field ``after``, which a stream gets if changes are left out."""
 _MAX_AHEAD: Final = 86400.0
 """The largest accepted clock difference, in seconds. An override set further in the future is invalid."""
 
@@ -259,7 +262,7 @@ def encode(
 
     The report has the overrides only if there is an operators' ``token`` to authenticate them. A member with
     an invalid id is omitted. If the Raft configuration has such a member, the whole configuration is omitted,
-    because it would be wrong without that member.
+    because it would be wrong without that member. A report that is too large loses its oldest observations.
     """
     encoded = _NO_OVERRIDES if token is None else msgspec.Raw(msgspec.json.encode(overrides[:MAX_ENTRIES]))
     members = [_Member(**asdict(member)) for member in report.members if is_text(member.peer, MAX_ID)]
@@ -286,7 +289,7 @@ def encode(
         ),
         configuration=_encode_configuration(report.configuration),
         members=members[:MAX_ENTRIES],
-        observations=report.observations,
+        observations=report.observations and within_limits(report.observations),
         assessment=None if report.assessment is None else _on_wire(report.assessment),
         muted=[_Muted(*mute) for mute in report.muted[:MAX_ENTRIES]],
         muted_if_refused=[_Muted(*mute) for mute in muted_if_refused[:MAX_ENTRIES]],
@@ -301,7 +304,17 @@ def encode(
         overrides=encoded,
         overrides_proof="" if token is None else prove_overrides(bytes(encoded), token),
     )
+    body = msgspec.json.encode(document)
+    if len(body) <= MAX_BODY or (log := document.observations) is None:
+        return body
+    used = sum(_bytes_of(change) for stream in log.streams for change in stream.changes)
+    room = MAX_BODY - (len(body) - used) - MAX_STREAMS * _BYTES_OF_AFTER
+    document.observations = newest_of(log, report.reporter, room, _bytes_of)
     return msgspec.json.encode(document)
+
+
+def _bytes_of(change: LogChange) -> int:
+    return len(msgspec.json.encode(change)) + len(",")
 
 
 def decode(body: bytes, wall: float, token: Secret | None = None, *, proved: bool = False) -> Message:
@@ -408,17 +421,8 @@ def _decode_observations(document: ReportDocument, *, proved: bool) -> LogExcerp
     if document.observations is None:
         return None
     excerpt = document.observations if proved else only_of(document.observations, {document.node.id})
-    for stream in excerpt.streams:
-        times = [change.at for change in stream.changes]
-        if times != sorted(set(times)) or max(times, default=stream.until) > stream.until or stream.age < -1:
-            raise ReportError("malformed", "expected observations in the order of their times")
-        for seen in (change.seen for change in stream.changes if change.seen):
-            if (
-                len(seen.members) > MAX_ENTRIES
-                or sum(each.seat is not Position.NON_VOTER for each in seen.members.values()) > 2 * MAX_VOTERS
-            ):
-                raise ReportError("malformed", "expected observations of fewer members")
-            _check_ids(*{*seen.members, *filter(None, (seen.leader, *(fault.peer for fault in seen.faults)))})
+    if not is_valid(excerpt):
+        raise ReportError("malformed", "expected observations with valid ids, in the order of their times")
     return excerpt
 
 

@@ -81,7 +81,7 @@ FOREIGN = encode(replace(MESSAGE.report, reporter="n9"))
     [
         (http(FOREIGN), "wrong_node"),
         (http(b"{"), "malformed"),
-        (http(b'{"version": 2}'), "version"),
+        (http(b'{"version": 1}'), "version"),
         (http(b" " * (1024 * 1024 + 1)), "too_large"),
         (http(encode(MESSAGE.report), kind="text/html"), "content_type"),
         (http(b"", status="302 Found", extra="Location: /elsewhere\r\n"), "status"),

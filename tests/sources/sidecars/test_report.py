@@ -28,6 +28,17 @@ from raft_exporter.cluster.evidence import (
     WriteResult,
 )
 from raft_exporter.cluster.limits import MAX_ENTRIES
+from raft_exporter.cluster.observation import (
+    LocalFault,
+    LogChange,
+    LogExcerpt,
+    ObservedSettings,
+    Probe,
+    SeenMember,
+    SidecarObservation,
+    Sight,
+    StreamExcerpt,
+)
 from raft_exporter.cluster.override import FORCED, MAX_SECONDS, MAX_TEXT, Override
 from raft_exporter.runtime.errors import ReportError
 from raft_exporter.runtime.secret import Secret
@@ -45,6 +56,18 @@ OVERRIDE = Override(
     reason="disk swap",
     peer="n2",
 )
+SEEN = SidecarObservation(
+    members=frozendict(n1=SeenMember(), n2=SeenMember(sight=Sight.DOWN, cause="refused")),
+    hears=frozenset({"n1"}),
+    leader="n1",
+    term=3,
+    probe=Probe.QUICK,
+    signs=frozenset({("n1", "commits")}),
+    faults=frozenset({LocalFault("disk_full", "n1", wait=60.0)}),
+    settings=ObservedSettings(restart_time=300.0),
+    began=(("out", "n2", 100.0),),
+)
+STREAM = StreamExcerpt("n1", 1_699_999_000_000, 905.5, 0.25, 120.0, (LogChange(902.0, SEEN),))
 REPORT = Report(
     reporter="n1",
     members=(
@@ -57,7 +80,6 @@ REPORT = Report(
     installing_snapshot=True,
     configuration=Configuration((Server("n1", "a:1"), Server("n2", "b:1", Suffrage.NONVOTER)), 7),
     heartbeat_timeout=0.5,
-    checks=(("quorum_at_risk", ""), ("peer_offline", "n2")),
     leads=True,
     muted=(("n3", 60.0),),
     log=ReportedLog(42, 0.3, 3),
@@ -65,7 +87,6 @@ REPORT = Report(
     sealed=True,
     api_down=True,
     starting=True,
-    causes=(("peer_offline", "n2", "refused"),),
     address="a:1",
     cluster_id="c-1",
     server_version="1.20.1",
@@ -73,9 +94,6 @@ REPORT = Report(
     commit_seconds=0.004,
     assessment=Assessment(
         leader="n1",
-        voters=(ReportedVoter("n1", "counts", takes_part=True), ReportedVoter("n2", "lost", "failed")),
-        confirming=(("no_leader", ""),),
-        abstains=("commit_slow",),
         disabled=("clock_differs",),
         overrides=(ReportedOverride("n3", WALL, until_online=True, author="ann", reason="new disk"),),
         restarted=(("n3", WALL),),
@@ -83,36 +101,12 @@ REPORT = Report(
         reserved="n3",
         signs=(("n1", "expired"),),
         leaderless=True,
-        applies_nothing=True,
-        cant_tell=("disk_full",),
-        cant_tell_members=("n3",),
-        unverified=(
-            UnverifiedProblem("leader_unresponsive", "n1", "audit", ("n1",), ("n1",), "n1", ("n2",)),
-        ),
-        resolved=(("peer_offline", "n3"),),
-        absences=(ReportedAbsence("n2", 12.5, 1.0),),
-        waiting=(("peer_offline", "n2", 287.5),),
-        at_risk=("n2",),
-        misses_leader=True,
-        told=(
-            Told("quorum_at_risk", missing=("n3",), gravity=2),
-            Told(
-                "leader_unresponsive",
-                "n1",
-                gravity=5,
-                worsened=True,
-                is_suspicion=True,
-                diagnosis="large_packets",
-            ),
-        ),
-        outage_age=12.5,
         restart_time=300.0,
         expected_voters=3,
         write_probe=WriteProbeState(
             WriteResult.FAILED, 3.5, 8.5, is_only_slow=True, is_received=False, took=0.5, late=7.0
         ),
         step_times=StepTimes(store=0.004, append=0.01, busy=0.25, to_leader=0.002),
-        gaps=(ReportedGap("n2", 12.5, is_restart=True),),
         database_size=4096,
         forwarded_age=2.5,
         proofs=ReportedProofs(True, 1.5, True, 4.0, True),
@@ -125,12 +119,13 @@ REPORT = Report(
     member_logs=(MemberLog("n2", 0, 2.5),),
     opaque_ports=(("n2", 0.5),),
     leaderless_for=4.5,
+    observations=LogExcerpt((STREAM,)),
 )
 MESSAGE = Message(REPORT, (OVERRIDE,))
 WRITTEN = encode(REPORT, (OVERRIDE,), TOKEN)
 
 BODY = {
-    "version": 1,
+    "version": 2,
     "node": {
         "id": "n1",
         "address": "a:1",
@@ -187,15 +182,37 @@ BODY = {
         ],
         "index": 7,
     },
-    "checks": [{"check": "quorum_at_risk"}, {"check": "peer_offline", "peer": "n2", "cause": "refused"}],
+    "observations": {
+        "streams": [
+            {
+                "node": "n1",
+                "process": 1_699_999_000_000,
+                "until": 905.5,
+                "age": 0.25,
+                "after": 120.0,
+                "changes": [
+                    {
+                        "at": 902.0,
+                        "seen": {
+                            "members": {"n1": {}, "n2": {"sight": "down", "cause": "refused"}},
+                            "hears": ["n1"],
+                            "leader": "n1",
+                            "term": 3,
+                            "probe": "quick",
+                            "signs": [["n1", "commits"]],
+                            "faults": [{"check": "disk_full", "peer": "n1", "wait": 60.0}],
+                            "overridden": [],
+                            "in_maintenance": [],
+                            "settings": {"restart_time": 300.0},
+                            "began": [["out", "n2", 100.0]],
+                        },
+                    }
+                ],
+            }
+        ]
+    },
     "assessment": {
         "leader": "n1",
-        "voters": [
-            {"id": "n1", "standing": "counts", "absence": "", "confirms": True},
-            {"id": "n2", "standing": "lost", "absence": "failed", "confirms": False},
-        ],
-        "confirming": [["no_leader", ""]],
-        "blind": ["commit_slow"],
         "disabled": ["clock_differs"],
         "overrides": [
             {"id": "n3", "set_at": WALL, "until_online": True, "author": "ann", "reason": "new disk"}
@@ -205,46 +222,6 @@ BODY = {
         "reserved": "n3",
         "signs": [["n1", "expired"]],
         "leaderless": True,
-        "applies_nothing": True,
-        "unsure": ["disk_full"],
-        "unseen": ["n3"],
-        "unverified": [
-            {
-                "check": "leader_unresponsive",
-                "peer": "n1",
-                "cause": "audit",
-                "members": ["n1"],
-                "sidecars": ["n1"],
-                "leader": "n1",
-                "missing": ["n2"],
-            }
-        ],
-        "resolved": [["peer_offline", "n3"]],
-        "absences": [{"id": "n2", "age_seconds": 12.5, "back_for_seconds": 1.0}],
-        "waiting": [["peer_offline", "n2", 287.5]],
-        "at_risk": ["n2"],
-        "misses_leader": True,
-        "told": [
-            {
-                "check": "quorum_at_risk",
-                "peer": "",
-                "missing": ["n3"],
-                "gravity": 2,
-                "worsened": False,
-                "is_suspicion": False,
-                "diagnosis": "",
-            },
-            {
-                "check": "leader_unresponsive",
-                "peer": "n1",
-                "missing": [],
-                "gravity": 5,
-                "worsened": True,
-                "is_suspicion": True,
-                "diagnosis": "large_packets",
-            },
-        ],
-        "outage_age_seconds": 12.5,
         "restart_time_seconds": 300.0,
         "expected_voters": 3,
         "write_probe": {
@@ -262,7 +239,6 @@ BODY = {
             "busy": 0.25,
             "to_leader_seconds": 0.002,
         },
-        "gaps": [{"id": "n2", "age_seconds": 12.5, "is_restart": True}],
         "database_size_bytes": 4096,
         "forwarded_age_seconds": 2.5,
         "proofs": {
@@ -362,13 +338,13 @@ def test_overrides_in_a_proved_report_need_no_proof_of_their_own():
 
 def test_only_version_node_and_members_are_needed_and_unknown_fields_are_skipped():
     node = {"id": "n1", "mood": "good"}
-    message = read({"version": 1, "node": node, "members": [], "later": [{}]})
+    message = read({"version": 2, "node": node, "members": [], "later": [{}]})
     assert message == Message(report=Report("n1", ()))
 
 
 def test_another_version_takes_precedence_over_other_errors():
-    with pytest.raises(ReportError, match="expected version 1 of the report, got 2") as caught:
-        decode(b'{"version": 2, "node": 7}', WALL)
+    with pytest.raises(ReportError, match="expected version 2 of the report, got 1") as caught:
+        decode(b'{"version": 1, "node": 7}', WALL)
     assert caught.value.reason == "version"
 
 
@@ -381,13 +357,13 @@ def test_another_version_takes_precedence_over_other_errors():
         b"null",
         b"<html>",
         b'{"version": "1"}',
-        b'{"version": 1}',
-        b'{"version": 1, "node": {"id": "n1"}}',
-        b'{"version": 1, "node": {"id": "\xff"}, "members": []}',
+        b'{"version": 2}',
+        b'{"version": 2, "node": {"id": "n1"}}',
+        b'{"version": 2, "node": {"id": "\xff"}, "members": []}',
         b"[" * 100_000,
         b'{"x": ' + b"[" * 100_000,
-        b'{"version": 1, "node": {"id": "n1"}, "members": [], "overrides": ' + b"[" * 100_000,
-        b'{"version": 1, "node": {"id": "n1"}, "members": [], "overrides_proof": 7}',
+        b'{"version": 2, "node": {"id": "n1"}, "members": [], "overrides": ' + b"[" * 100_000,
+        b'{"version": 2, "node": {"id": "n1"}, "members": [], "overrides_proof": 7}',
     ],
 )
 def test_an_invalid_report_is_malformed(body):
@@ -445,20 +421,9 @@ INVALID = {
         {"reserved": "x" * 257},
         {"expected_voters": 100},
         {"database_size_bytes": 2**63},
-        {"at_risk": [""]},
-        {"blind": ["disk_full"] * (MAX_ENTRIES + 1)},
-        {"waiting": [["peer_offline", "n2", -1]]},
-        {"gaps": [{"id": "n2", "age_seconds": 1}] * (MAX_ENTRIES + 1)},
-        {"unseen": ["a\nb"]},
-        {"told": [{"check": ""}]},
-        {"told": [{"check": "peer_offline", "peer": "x" * 257}]},
-        {"told": [{"check": "quorum_at_risk", "missing": ["a\nb"]}]},
-        {"told": [{"check": "no_leader", "gravity": -1}]},
-        {"told": [{"check": "no_leader"}] * (MAX_ENTRIES + 1)},
+        {"disabled": ["disk_full"] * (MAX_ENTRIES + 1)},
+        {"restarted": [["n2", -1]]},
         {"signs": [["a\nb", "expired"]]},
-        {"voters": [{"id": "a\nb", "standing": "counts"}]},
-        {"unverified": [{"check": "disk_full", "missing": ["a\nb"]}]},
-        {"unverified": [{"check": "disk_full", "members": ["n1"] * (MAX_ENTRIES + 1)}]},
     ],
     "node": [{"id": "n\x00"}, {"id": "n1", "isolated": 1}],
 }
@@ -603,29 +568,15 @@ def test_an_assessment_is_sent_without_invalid_ids_and_within_the_limits():
     odd, whole = "a\nb", REPORT.assessment
     assessment = replace(
         whole,
-        voters=(ReportedVoter(odd, "counts"), *whole.voters),
         signs=((odd, "expired"), *whole.signs),
-        cant_tell_members=(odd, *whole.cant_tell_members),
-        unverified=(UnverifiedProblem("disk_full", sidecars=(odd,)), *whole.unverified),
-        told=(Told("quorum_at_risk", missing=("n3", odd)), *whole.told),
-        gaps=whole.gaps * (MAX_ENTRIES + 1),
+        overrides=(ReportedOverride(odd, WALL), *whole.overrides),
+        restarted=whole.restarted * (MAX_ENTRIES + 1),
     )
     received = decode(encode(replace(REPORT, assessment=assessment)), WALL).report.assessment
-    assert received == replace(whole, gaps=whole.gaps * MAX_ENTRIES)
+    assert received == replace(whole, restarted=whole.restarted * MAX_ENTRIES)
 
 
 def test_an_invalid_author_or_reason_in_an_assessment_is_dropped():
     override = {"id": "n3", "set_at": WALL, "author": "a\x1b[31m", "reason": "x" * (MAX_TEXT + 1)}
     assessment = read(BODY | {"assessment": {"overrides": [override]}}).report.assessment
     assert assessment.overrides == (ReportedOverride("n3", WALL),)
-
-
-def test_an_open_alert_needs_only_its_check_and_unknown_keys_are_skipped():
-    sent = {"told": [{"check": "no_leader"}], "covering": [["quorum_lost", ""]], "departed": ["n4"]}
-    assert read(BODY | {"assessment": sent}).report.assessment.told == (Told("no_leader"),)
-
-
-def test_a_check_that_the_last_release_lists_as_blind_and_as_unsure_counts_as_unsure():
-    sent = {"blind": ["commit_slow", "disk_full"], "unsure": ["disk_full"]}
-    expected = Assessment(abstains=("commit_slow",), cant_tell=("disk_full",))
-    assert read(BODY | {"assessment": sent}).report.assessment == expected
