@@ -60,7 +60,7 @@ def verdict(expression: str) -> str:
 
 def problems(*matchers: str) -> str:
     """Select the problems of the verdict. Several sidecars export each, and the highest has the best text."""
-    # As in the alerts, a sidecar with few reports (3) is not overruled.
+    # As in the alerts, a sidecar that can judge the cluster (3 or more) is not overruled.
     return f"{of('raft_cluster_alert', *matchers)} > on (cluster) group_left () clamp_max({_HIGHEST}, 3)"
 
 

@@ -28,12 +28,12 @@ _GROUP_SIZE: Final = 20
 """Mimir and Azure allow no more rules in a group."""
 
 _TICKET: Final = """\
-# 2 or more: the sidecar is neither alone nor outvoted.
+# 2 or more: the sidecar is not alone.
 # The range keeps the ticket while a sidecar restarts, and finds the problem again.
 last_over_time({problem}[{ticket_range}s]) >= 2"""
 
 _PAGE: Final = """\
-# 2 or more: the sidecar is neither alone nor outvoted.
+# 2 or more: the sidecar is not alone.
 # The range keeps the page until a silent sidecar is back, or RaftNoReporters fires.
 last_over_time({problem}[{page_range}s]) >= 2"""
 

@@ -263,31 +263,6 @@ groups:
       runbook_url: "{{with $labels.raft_url}}{{.}}/page/runbook.html#raftexporterdown{{end}}"
       dashboard_url: "{{with $labels.raft_url}}{{.}}/{{end}}"
 
-  - alert: RaftReportersDisagree
-    expr: |
-      # Between 0 and 2: each sidecar that reports the problem is alone or outvoted.
-      topk by (cluster, namespace, raft_check, raft_peer) (1,
-        max by (cluster, namespace, raft_check, raft_peer, raft_url) (
-          raft_cluster_alert{raft_check!~"quorum_.+|writes_unknown|leader_unstable|peer_flapping"} > 0
-        )
-      ) < 2
-      # 3 or more: a sidecar that is not alone.
-      and on (cluster, namespace) raft_cluster_witness >= 3
-    for: 4m
-    labels:
-      severity: info
-      check: "{{$labels.raft_check}}"
-      peer: "{{or $labels.raft_peer ``}}"
-      external_cluster: "{{with $externalLabels.cluster}}{{if ne . (or $labels.cluster .)}}{{.}}{{end}}{{end}}"
-      raft_check: ""
-      raft_peer: ""
-      raft_url: ""
-    annotations:
-      summary: "{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: Only some sidecars report the problem {{$labels.raft_check}}."
-      description: "Compare raft-exporter status --details on two hosts."
-      runbook_url: "{{with $labels.raft_url}}{{.}}/page/runbook.html#raftreportersdisagree{{end}}"
-      dashboard_url: "{{with $labels.raft_url}}{{.}}/{{end}}"
-
   - alert: RaftOverrideActive
     expr: |
       topk by (cluster, namespace, raft_peer, raft_override) (1,
@@ -445,7 +420,7 @@ groups:
     expr: |
       topk by (cluster, namespace) (1,
         max by (cluster, namespace, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
-          # 2 or more: the sidecar is neither alone nor outvoted.
+          # 2 or more: the sidecar is not alone.
           # The range keeps the page until a silent sidecar is back, or RaftNoReporters fires.
           last_over_time(raft_cluster_alert{raft_check="data_lost"}[210s]) >= 2
           or on (cluster, namespace)
@@ -533,7 +508,7 @@ groups:
     expr: |
       topk by (cluster, namespace, raft_peer) (1,
         max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
-          # 2 or more: the sidecar is neither alone nor outvoted.
+          # 2 or more: the sidecar is not alone.
           # The range keeps the page until a silent sidecar is back, or RaftNoReporters fires.
           last_over_time(raft_cluster_alert{raft_check="two_clusters"}[210s]) >= 2
         )
@@ -573,7 +548,7 @@ groups:
     expr: |
       topk by (cluster, namespace, raft_worsened) (1,
         max by (cluster, namespace, raft_worsened, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
-          # 2 or more: the sidecar is neither alone nor outvoted.
+          # 2 or more: the sidecar is not alone.
           # The range keeps the page until a silent sidecar is back, or RaftNoReporters fires.
           last_over_time(raft_cluster_alert{raft_check="no_leader"}[210s]) >= 2
           # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
@@ -629,7 +604,7 @@ groups:
     expr: |
       topk by (cluster, namespace, raft_peer, raft_worsened) (1,
         max by (cluster, namespace, raft_peer, raft_member, raft_worsened, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
-          # 2 or more: the sidecar is neither alone nor outvoted.
+          # 2 or more: the sidecar is not alone.
           # The range keeps the page until a silent sidecar is back, or RaftNoReporters fires.
           last_over_time(raft_cluster_alert{raft_check="leader_stalled"}[210s]) >= 2
           # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
@@ -678,7 +653,7 @@ groups:
     expr: |
       topk by (cluster, namespace, raft_peer, raft_worsened) (1,
         max by (cluster, namespace, raft_peer, raft_member, raft_worsened, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
-          # 2 or more: the sidecar is neither alone nor outvoted.
+          # 2 or more: the sidecar is not alone.
           # The range keeps the page until a silent sidecar is back, or RaftNoReporters fires.
           last_over_time(raft_cluster_alert{raft_check="leader_unresponsive"}[210s]) >= 2
           # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
@@ -727,7 +702,7 @@ groups:
     expr: |
       topk by (cluster, namespace, raft_peer, raft_worsened) (1,
         max by (cluster, namespace, raft_peer, raft_member, raft_worsened, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
-          # 2 or more: the sidecar is neither alone nor outvoted.
+          # 2 or more: the sidecar is not alone.
           # The range keeps the page until a silent sidecar is back, or RaftNoReporters fires.
           last_over_time(raft_cluster_alert{raft_check="apply_stalled"}[210s]) >= 2
           # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
@@ -776,7 +751,7 @@ groups:
     expr: |
       topk by (cluster, namespace, raft_peer) (1,
         max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
-          # 2 or more: the sidecar is neither alone nor outvoted.
+          # 2 or more: the sidecar is not alone.
           # The range keeps the page until a silent sidecar is back, or RaftNoReporters fires.
           last_over_time(raft_cluster_alert{raft_check="leader_deposed"}[210s]) >= 2
           # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
@@ -824,7 +799,7 @@ groups:
       topk by (cluster, namespace, raft_missing) (1,
         max by (cluster, namespace, raft_missing, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
           (
-            # 2 or more: the sidecar is neither alone nor outvoted.
+            # 2 or more: the sidecar is not alone.
             # The range keeps the page until a silent sidecar is back, or RaftNoReporters fires.
             last_over_time(raft_cluster_alert{raft_check="quorum_at_risk"}[210s]) >= 2
             # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
@@ -930,7 +905,7 @@ groups:
     expr: |
       topk by (cluster, namespace, raft_peer) (1,
         max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
-          # 2 or more: the sidecar is neither alone nor outvoted.
+          # 2 or more: the sidecar is not alone.
           # The range keeps the ticket while a sidecar restarts, and finds the problem again.
           last_over_time(raft_cluster_alert{raft_check="test_alert"}[180s]) >= 2
         )
@@ -963,7 +938,7 @@ groups:
     expr: |
       topk by (cluster, namespace, raft_peer) (1,
         max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
-          # 2 or more: the sidecar is neither alone nor outvoted.
+          # 2 or more: the sidecar is not alone.
           # The range keeps the ticket while a sidecar restarts, and finds the problem again.
           last_over_time(raft_cluster_alert{raft_check="peer_offline"}[180s]) >= 2
           # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
@@ -1010,7 +985,7 @@ groups:
     expr: |
       topk by (cluster, namespace, raft_peer) (1,
         max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
-          # 2 or more: the sidecar is neither alone nor outvoted.
+          # 2 or more: the sidecar is not alone.
           # The range keeps the ticket while a sidecar restarts, and finds the problem again.
           last_over_time(raft_cluster_alert{raft_check="peer_stalled"}[180s]) >= 2
           # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
@@ -1057,7 +1032,7 @@ groups:
     expr: |
       topk by (cluster, namespace, raft_peer) (1,
         max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
-          # 2 or more: the sidecar is neither alone nor outvoted.
+          # 2 or more: the sidecar is not alone.
           # The range keeps the ticket while a sidecar restarts, and finds the problem again.
           last_over_time(raft_cluster_alert{raft_check="replication_stalled"}[180s]) >= 2
           # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
@@ -1104,7 +1079,7 @@ groups:
     expr: |
       topk by (cluster, namespace) (1,
         max by (cluster, namespace, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
-          # 2 or more: the sidecar is neither alone nor outvoted.
+          # 2 or more: the sidecar is not alone.
           # The range keeps the ticket while a sidecar restarts, and finds the problem again.
           last_over_time(raft_cluster_alert{raft_check="commit_stalled"}[180s]) >= 2
           # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
@@ -1147,7 +1122,7 @@ groups:
     expr: |
       topk by (cluster, namespace) (1,
         max by (cluster, namespace, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
-          # 2 or more: the sidecar is neither alone nor outvoted.
+          # 2 or more: the sidecar is not alone.
           # The range keeps the ticket while a sidecar restarts, and finds the problem again.
           last_over_time(raft_cluster_alert{raft_check="commit_slow"}[180s]) >= 2
           # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
@@ -1191,7 +1166,7 @@ groups:
       topk by (cluster, namespace) (1,
         max by (cluster, namespace, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
           (
-            # 2 or more: the sidecar is neither alone nor outvoted.
+            # 2 or more: the sidecar is not alone.
             # The range keeps the ticket while a sidecar restarts, and finds the problem again.
             last_over_time(raft_cluster_alert{raft_check="voters_missing"}[180s]) >= 2
             # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
@@ -1237,7 +1212,7 @@ groups:
     expr: |
       topk by (cluster, namespace, raft_peer) (1,
         max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
-          # 2 or more: the sidecar is neither alone nor outvoted.
+          # 2 or more: the sidecar is not alone.
           # The range keeps the ticket while a sidecar restarts, and finds the problem again.
           last_over_time(raft_cluster_alert{raft_check="peer_flapping"}[180s]) >= 2
           # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
@@ -1284,7 +1259,7 @@ groups:
     expr: |
       topk by (cluster, namespace, raft_peer) (1,
         max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
-          # 2 or more: the sidecar is neither alone nor outvoted.
+          # 2 or more: the sidecar is not alone.
           # The range keeps the ticket while a sidecar restarts, and finds the problem again.
           last_over_time(raft_cluster_alert{raft_check="peer_unreachable"}[180s]) >= 2
           # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
@@ -1331,7 +1306,7 @@ groups:
     expr: |
       topk by (cluster, namespace, raft_peer) (1,
         max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
-          # 2 or more: the sidecar is neither alone nor outvoted.
+          # 2 or more: the sidecar is not alone.
           # The range keeps the ticket while a sidecar restarts, and finds the problem again.
           last_over_time(raft_cluster_alert{raft_check="follower_lagging"}[180s]) >= 2
           # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
@@ -1378,7 +1353,7 @@ groups:
     expr: |
       topk by (cluster, namespace, raft_peer) (1,
         max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
-          # 2 or more: the sidecar is neither alone nor outvoted.
+          # 2 or more: the sidecar is not alone.
           # The range keeps the ticket while a sidecar restarts, and finds the problem again.
           last_over_time(raft_cluster_alert{raft_check="term_too_high"}[180s]) >= 2
           # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
@@ -1425,7 +1400,7 @@ groups:
     expr: |
       topk by (cluster, namespace) (1,
         max by (cluster, namespace, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
-          # 2 or more: the sidecar is neither alone nor outvoted.
+          # 2 or more: the sidecar is not alone.
           # The range keeps the ticket while a sidecar restarts, and finds the problem again.
           last_over_time(raft_cluster_alert{raft_check="leader_unstable"}[180s]) >= 2
           # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
@@ -1468,7 +1443,7 @@ groups:
     expr: |
       topk by (cluster, namespace, raft_peer) (1,
         max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
-          # 2 or more: the sidecar is neither alone nor outvoted.
+          # 2 or more: the sidecar is not alone.
           # The range keeps the ticket while a sidecar restarts, and finds the problem again.
           last_over_time(raft_cluster_alert{raft_check="certificate_expiring"}[180s]) >= 2
           # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
@@ -1519,7 +1494,7 @@ groups:
       topk by (cluster, namespace, raft_peer) (1,
         max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
           (
-            # 2 or more: the sidecar is neither alone nor outvoted.
+            # 2 or more: the sidecar is not alone.
             # The range keeps the ticket while a sidecar restarts, and finds the problem again.
             last_over_time(raft_cluster_alert{raft_check="node_isolated"}[180s]) >= 2
             # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
@@ -1574,7 +1549,7 @@ groups:
       topk by (cluster, namespace, raft_peer) (1,
         max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
           (
-            # 2 or more: the sidecar is neither alone nor outvoted.
+            # 2 or more: the sidecar is not alone.
             # The range keeps the ticket while a sidecar restarts, and finds the problem again.
             last_over_time(raft_cluster_alert{raft_check="node_removed"}[180s]) >= 2
             # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
@@ -1624,7 +1599,7 @@ groups:
     expr: |
       topk by (cluster, namespace, raft_peer) (1,
         max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
-          # 2 or more: the sidecar is neither alone nor outvoted.
+          # 2 or more: the sidecar is not alone.
           # The range keeps the ticket while a sidecar restarts, and finds the problem again.
           last_over_time(raft_cluster_alert{raft_check="address_changed"}[180s]) >= 2
           # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
@@ -1671,7 +1646,7 @@ groups:
     expr: |
       topk by (cluster, namespace, raft_peer) (1,
         max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
-          # 2 or more: the sidecar is neither alone nor outvoted.
+          # 2 or more: the sidecar is not alone.
           # The range keeps the ticket while a sidecar restarts, and finds the problem again.
           last_over_time(raft_cluster_alert{raft_check="log_growing"}[180s]) >= 2
         )
@@ -1711,7 +1686,7 @@ groups:
     expr: |
       topk by (cluster, namespace, raft_peer) (1,
         max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
-          # 2 or more: the sidecar is neither alone nor outvoted.
+          # 2 or more: the sidecar is not alone.
           # The range keeps the ticket while a sidecar restarts, and finds the problem again.
           last_over_time(raft_cluster_alert{raft_check="disk_full"}[180s]) >= 2
           # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
@@ -1758,7 +1733,7 @@ groups:
     expr: |
       topk by (cluster, namespace, raft_peer) (1,
         max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
-          # 2 or more: the sidecar is neither alone nor outvoted.
+          # 2 or more: the sidecar is not alone.
           # The range keeps the ticket while a sidecar restarts, and finds the problem again.
           last_over_time(raft_cluster_alert{raft_check="disk_full_soon"}[180s]) >= 2
           # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
@@ -1805,7 +1780,7 @@ groups:
     expr: |
       topk by (cluster, namespace, raft_peer) (1,
         max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
-          # 2 or more: the sidecar is neither alone nor outvoted.
+          # 2 or more: the sidecar is not alone.
           # The range keeps the ticket while a sidecar restarts, and finds the problem again.
           last_over_time(raft_cluster_alert{raft_check="seal_failing"}[180s]) >= 2
         )
@@ -1846,7 +1821,7 @@ groups:
       topk by (cluster, namespace, raft_peer) (1,
         max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
           (
-            # 2 or more: the sidecar is neither alone nor outvoted.
+            # 2 or more: the sidecar is not alone.
             # The range keeps the ticket while a sidecar restarts, and finds the problem again.
             last_over_time(raft_cluster_alert{raft_check="source_down", raft_peer!=""}[180s]) >= 2
             # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
@@ -1866,7 +1841,7 @@ groups:
       topk by (cluster, namespace, raft_peer, raft_member) (1,
         max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
           (
-            # 2 or more: the sidecar is neither alone nor outvoted.
+            # 2 or more: the sidecar is not alone.
             # The range keeps the ticket while a sidecar restarts, and finds the problem again.
             last_over_time(raft_cluster_alert{raft_check="source_down", raft_peer=""}[180s]) >= 2
             # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
@@ -1917,7 +1892,7 @@ groups:
       topk by (cluster, namespace, raft_peer) (1,
         max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
           (
-            # 2 or more: the sidecar is neither alone nor outvoted.
+            # 2 or more: the sidecar is not alone.
             # The range keeps the ticket while a sidecar restarts, and finds the problem again.
             last_over_time(raft_cluster_alert{raft_check="token_refused"}[180s]) >= 2
             # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
@@ -1967,7 +1942,7 @@ groups:
     expr: |
       topk by (cluster, namespace, raft_peer) (1,
         max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
-          # 2 or more: the sidecar is neither alone nor outvoted.
+          # 2 or more: the sidecar is not alone.
           # The range keeps the ticket while a sidecar restarts, and finds the problem again.
           last_over_time(raft_cluster_alert{raft_check="token_expiring"}[180s]) >= 2
           # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
@@ -2014,7 +1989,7 @@ groups:
     expr: |
       topk by (cluster, namespace, raft_peer) (1,
         max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
-          # 2 or more: the sidecar is neither alone nor outvoted.
+          # 2 or more: the sidecar is not alone.
           # The range keeps the ticket while a sidecar restarts, and finds the problem again.
           last_over_time(raft_cluster_alert{raft_check="sidecar_certificate"}[180s]) >= 2
         )
@@ -2055,7 +2030,7 @@ groups:
       topk by (cluster, namespace, raft_peer) (1,
         max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
           (
-            # 2 or more: the sidecar is neither alone nor outvoted.
+            # 2 or more: the sidecar is not alone.
             # The range keeps the ticket while a sidecar restarts, and finds the problem again.
             last_over_time(raft_cluster_alert{raft_check="state_unknown"}[180s]) >= 2
             # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
@@ -2107,7 +2082,7 @@ groups:
     expr: |
       topk by (cluster, namespace, raft_peer) (1,
         max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
-          # 2 or more: the sidecar is neither alone nor outvoted.
+          # 2 or more: the sidecar is not alone.
           # The range keeps the ticket while a sidecar restarts, and finds the problem again.
           last_over_time(raft_cluster_alert{raft_check="clock_differs"}[180s]) >= 2
         )
@@ -2147,7 +2122,7 @@ groups:
     expr: |
       topk by (cluster, namespace, raft_peer) (1,
         max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
-          # 2 or more: the sidecar is neither alone nor outvoted.
+          # 2 or more: the sidecar is not alone.
           # The range keeps the ticket while a sidecar restarts, and finds the problem again.
           last_over_time(raft_cluster_alert{raft_check="observations_dropped"}[180s]) >= 2
         )
@@ -2187,7 +2162,7 @@ groups:
     expr: |
       topk by (cluster, namespace, raft_peer) (1,
         max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
-          # 2 or more: the sidecar is neither alone nor outvoted.
+          # 2 or more: the sidecar is not alone.
           # The range keeps the ticket while a sidecar restarts, and finds the problem again.
           last_over_time(raft_cluster_alert{raft_check="reload_failed"}[180s]) >= 2
         )
@@ -2227,7 +2202,7 @@ groups:
     expr: |
       topk by (cluster, namespace, raft_peer) (1,
         max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
-          # 2 or more: the sidecar is neither alone nor outvoted.
+          # 2 or more: the sidecar is not alone.
           # The range keeps the ticket while a sidecar restarts, and finds the problem again.
           last_over_time(raft_cluster_alert{raft_check="store_failing"}[180s]) >= 2
         )

@@ -267,7 +267,7 @@ AT_RISK = (("quorum_at_risk", ""),)
     ("cluster", "expected"),
     [
         (Cluster("orders", checks=AT_RISK), ["raftquorumatrisk"]),
-        (Cluster("orders", checks=AT_RISK, reporting=("n1",), witness={"n1": 3}), ["raftquorumatrisk"]),
+        (Cluster("orders", checks=AT_RISK, reporting=("n1",)), ["raftquorumatrisk"]),
         (Cluster("orders", checks=(("quorum_lost", ""),), isolated=MEMBERS), ["raftquorumlost"]),
         (Cluster("orders", checks=(("quorum_lost", ""),), reporting=("n1",), isolated=("n1",)), [NO_LINK]),
         (Cluster("orders", more=(firing("RaftSplitBrain", "critical"),)), ["raftsplitbrain"]),
@@ -324,7 +324,7 @@ def test_the_leader_is_that_of_the_highest_term(ask):
     assert by("member", ask(cluster, dashboard="raft-fleet", panel="All clusters", ref="D")) == {"web-n1": 1}
 
 
-@pytest.mark.parametrize(("witness", "tolerance"), [({"n2": 3, "n3": 3}, 0), ({"n1": 3}, 1), ({}, 0)])
+@pytest.mark.parametrize(("witness", "tolerance"), [({"n2": 2, "n3": 2}, 0), ({"n1": 2}, 1), ({}, 0)])
 def test_the_best_informed_sidecars_give_the_failure_tolerance(ask, witness, tolerance):
     cluster = Cluster("orders", {"n1": {"n3": "offline"}}, witness=witness)
     assert ask(cluster, dashboard="raft-cluster", panel="Failure tolerance") == [Answer({}, tolerance)]

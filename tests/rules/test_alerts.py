@@ -19,7 +19,7 @@ def test_the_alert_of_each_check_fires_and_resolves(scenario, run):
     for check in CHECKS:
         cluster = scenario.cluster(check.name, size=2, names="web-")
         peer = "" if check.subject is Subject.CLUSTER else "n2"
-        cluster.report(check.name, peer, n1=ON, **({} if check.needs_one_sidecar else {"n2": ON}))
+        cluster.report(check.name, peer, n1=ON, **({} if check.condition else {"n2": ON}))
         scenario.fires(
             300, check.alert, cluster.alert(check.name, peer, cluster=check.name, place=check.name)
         )
@@ -49,10 +49,10 @@ def test_a_new_text_is_no_new_alert(run):
 
 
 @pytest.mark.parametrize("check", ["quorum_at_risk", "leader_stalled", "peer_offline"])
-def test_a_sidecar_with_few_reports_raises_an_alert(check, run):
+def test_a_sidecar_of_the_last_release_raises_an_alert_with_its_level_3(check, run):
     scenario = Scenario()
     cluster, peer = scenario.cluster(), "" if check == "quorum_at_risk" else "n2"
-    cluster.sight("n3", Witness.FEW_REPORTS)
+    cluster.sight("n3", 3)
     cluster.report(check, peer, weight=3.4, n3=1)
     expected = cluster.alert(check, peer, via="n3")
     scenario.fires(5, next(each.alert for each in CHECKS if each.name == check), expected)
@@ -243,16 +243,13 @@ def test_a_member_without_a_sidecar_is_reported(scenario, run):
     run(scenario)
 
 
-def test_a_problem_that_the_others_do_not_confirm_is_a_disagreement(scenario, run):
-    scenario.cluster(size=5).report("peer_offline", "n3", weight=0.5, n1={60: 1, 600: 0})
-    texts = (
-        "Only some sidecars report the problem peer_offline.",
-        "Compare raft-exporter status --details on two hosts.",
-    )
-    labels = {"severity": "info", "check": "peer_offline", "peer": "n3"}
-    scenario.firing(240)
-    scenario.fires(540, "RaftReportersDisagree", other("RaftReportersDisagree", *texts, **labels))
-    scenario.firing(720)
+def test_the_value_for_an_unconfirmed_problem_in_the_last_release_raises_nothing(scenario, run):
+    """A sidecar of 0.11.0 exports 0.5 for such a problem."""
+    for check in CHECKS:
+        peer = "" if check.subject is Subject.CLUSTER else "n2"
+        scenario.cluster(check.name, size=2).report(check.name, peer, weight=0.5, n1=1)
+    scenario.firing(120)
+    scenario.firing(360)
     run(scenario)
 
 

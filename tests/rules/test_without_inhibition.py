@@ -38,7 +38,7 @@ def test_two_clusters_hide_the_quorum_at_risk_for_as_long_as_they_fire(engine, r
     run(scenario)
 
 
-def test_two_clusters_hide_nothing_if_outvoted_or_in_another_cluster(run):
+def test_two_clusters_hide_nothing_if_only_suspected_or_in_another_cluster(run):
     scenario = story()
     cluster = scenario.cluster()
     cluster.report("two_clusters", "n3", weight=1.3, n1=ON)

@@ -248,30 +248,6 @@ spec:
         description: 'Check that it is running at {{$labels.instance}}. In Kubernetes, run kubectl describe pod. With TLS, run raft-exporter doctor there: its certificate may have expired.'
         runbook_url: '{{with $labels.raft_url}}{{.}}/page/runbook.html#raftexporterdown{{end}}'
         dashboard_url: '{{with $labels.raft_url}}{{.}}/{{end}}'
-    - alert: RaftReportersDisagree
-      expr: |
-        # Between 0 and 2: each sidecar that reports the problem is alone or outvoted.
-        topk by (cluster, namespace, raft_check, raft_peer) (1,
-          max by (cluster, namespace, raft_check, raft_peer, raft_url) (
-            raft_cluster_alert{raft_check!~"quorum_.+|writes_unknown|leader_unstable|peer_flapping"} > 0
-          )
-        ) < 2
-        # 3 or more: a sidecar that is not alone.
-        and on (cluster, namespace) raft_cluster_witness >= 3
-      for: 4m
-      labels:
-        severity: info
-        check: '{{$labels.raft_check}}'
-        peer: '{{or $labels.raft_peer ``}}'
-        external_cluster: '{{with $externalLabels.cluster}}{{if ne . (or $labels.cluster .)}}{{.}}{{end}}{{end}}'
-        raft_check: ''
-        raft_peer: ''
-        raft_url: ''
-      annotations:
-        summary: '{{with $externalLabels.cluster}}{{if ne . $labels.cluster}}{{.}}/{{end}}{{end}}{{with $labels.namespace}}{{.}}/{{end}}{{or $labels.cluster `Raft`}}: Only some sidecars report the problem {{$labels.raft_check}}.'
-        description: Compare raft-exporter status --details on two hosts.
-        runbook_url: '{{with $labels.raft_url}}{{.}}/page/runbook.html#raftreportersdisagree{{end}}'
-        dashboard_url: '{{with $labels.raft_url}}{{.}}/{{end}}'
     - alert: RaftOverrideActive
       expr: |
         topk by (cluster, namespace, raft_peer, raft_override) (1,
@@ -422,7 +398,7 @@ spec:
       expr: |
         topk by (cluster, namespace) (1,
           max by (cluster, namespace, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
-            # 2 or more: the sidecar is neither alone nor outvoted.
+            # 2 or more: the sidecar is not alone.
             # The range keeps the page until a silent sidecar is back, or RaftNoReporters fires.
             last_over_time(raft_cluster_alert{raft_check="data_lost"}[210s]) >= 2
             or on (cluster, namespace)
@@ -508,7 +484,7 @@ spec:
       expr: |
         topk by (cluster, namespace, raft_peer) (1,
           max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
-            # 2 or more: the sidecar is neither alone nor outvoted.
+            # 2 or more: the sidecar is not alone.
             # The range keeps the page until a silent sidecar is back, or RaftNoReporters fires.
             last_over_time(raft_cluster_alert{raft_check="two_clusters"}[210s]) >= 2
           )
@@ -547,7 +523,7 @@ spec:
       expr: |
         topk by (cluster, namespace, raft_worsened) (1,
           max by (cluster, namespace, raft_worsened, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
-            # 2 or more: the sidecar is neither alone nor outvoted.
+            # 2 or more: the sidecar is not alone.
             # The range keeps the page until a silent sidecar is back, or RaftNoReporters fires.
             last_over_time(raft_cluster_alert{raft_check="no_leader"}[210s]) >= 2
             # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
@@ -602,7 +578,7 @@ spec:
       expr: |
         topk by (cluster, namespace, raft_peer, raft_worsened) (1,
           max by (cluster, namespace, raft_peer, raft_member, raft_worsened, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
-            # 2 or more: the sidecar is neither alone nor outvoted.
+            # 2 or more: the sidecar is not alone.
             # The range keeps the page until a silent sidecar is back, or RaftNoReporters fires.
             last_over_time(raft_cluster_alert{raft_check="leader_stalled"}[210s]) >= 2
             # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
@@ -650,7 +626,7 @@ spec:
       expr: |
         topk by (cluster, namespace, raft_peer, raft_worsened) (1,
           max by (cluster, namespace, raft_peer, raft_member, raft_worsened, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
-            # 2 or more: the sidecar is neither alone nor outvoted.
+            # 2 or more: the sidecar is not alone.
             # The range keeps the page until a silent sidecar is back, or RaftNoReporters fires.
             last_over_time(raft_cluster_alert{raft_check="leader_unresponsive"}[210s]) >= 2
             # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
@@ -698,7 +674,7 @@ spec:
       expr: |
         topk by (cluster, namespace, raft_peer, raft_worsened) (1,
           max by (cluster, namespace, raft_peer, raft_member, raft_worsened, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
-            # 2 or more: the sidecar is neither alone nor outvoted.
+            # 2 or more: the sidecar is not alone.
             # The range keeps the page until a silent sidecar is back, or RaftNoReporters fires.
             last_over_time(raft_cluster_alert{raft_check="apply_stalled"}[210s]) >= 2
             # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
@@ -746,7 +722,7 @@ spec:
       expr: |
         topk by (cluster, namespace, raft_peer) (1,
           max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
-            # 2 or more: the sidecar is neither alone nor outvoted.
+            # 2 or more: the sidecar is not alone.
             # The range keeps the page until a silent sidecar is back, or RaftNoReporters fires.
             last_over_time(raft_cluster_alert{raft_check="leader_deposed"}[210s]) >= 2
             # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
@@ -793,7 +769,7 @@ spec:
         topk by (cluster, namespace, raft_missing) (1,
           max by (cluster, namespace, raft_missing, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
             (
-              # 2 or more: the sidecar is neither alone nor outvoted.
+              # 2 or more: the sidecar is not alone.
               # The range keeps the page until a silent sidecar is back, or RaftNoReporters fires.
               last_over_time(raft_cluster_alert{raft_check="quorum_at_risk"}[210s]) >= 2
               # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
@@ -897,7 +873,7 @@ spec:
       expr: |
         topk by (cluster, namespace, raft_peer) (1,
           max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
-            # 2 or more: the sidecar is neither alone nor outvoted.
+            # 2 or more: the sidecar is not alone.
             # The range keeps the ticket while a sidecar restarts, and finds the problem again.
             last_over_time(raft_cluster_alert{raft_check="test_alert"}[180s]) >= 2
           )
@@ -929,7 +905,7 @@ spec:
       expr: |
         topk by (cluster, namespace, raft_peer) (1,
           max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
-            # 2 or more: the sidecar is neither alone nor outvoted.
+            # 2 or more: the sidecar is not alone.
             # The range keeps the ticket while a sidecar restarts, and finds the problem again.
             last_over_time(raft_cluster_alert{raft_check="peer_offline"}[180s]) >= 2
             # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
@@ -975,7 +951,7 @@ spec:
       expr: |
         topk by (cluster, namespace, raft_peer) (1,
           max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
-            # 2 or more: the sidecar is neither alone nor outvoted.
+            # 2 or more: the sidecar is not alone.
             # The range keeps the ticket while a sidecar restarts, and finds the problem again.
             last_over_time(raft_cluster_alert{raft_check="peer_stalled"}[180s]) >= 2
             # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
@@ -1021,7 +997,7 @@ spec:
       expr: |
         topk by (cluster, namespace, raft_peer) (1,
           max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
-            # 2 or more: the sidecar is neither alone nor outvoted.
+            # 2 or more: the sidecar is not alone.
             # The range keeps the ticket while a sidecar restarts, and finds the problem again.
             last_over_time(raft_cluster_alert{raft_check="replication_stalled"}[180s]) >= 2
             # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
@@ -1067,7 +1043,7 @@ spec:
       expr: |
         topk by (cluster, namespace) (1,
           max by (cluster, namespace, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
-            # 2 or more: the sidecar is neither alone nor outvoted.
+            # 2 or more: the sidecar is not alone.
             # The range keeps the ticket while a sidecar restarts, and finds the problem again.
             last_over_time(raft_cluster_alert{raft_check="commit_stalled"}[180s]) >= 2
             # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
@@ -1109,7 +1085,7 @@ spec:
       expr: |
         topk by (cluster, namespace) (1,
           max by (cluster, namespace, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
-            # 2 or more: the sidecar is neither alone nor outvoted.
+            # 2 or more: the sidecar is not alone.
             # The range keeps the ticket while a sidecar restarts, and finds the problem again.
             last_over_time(raft_cluster_alert{raft_check="commit_slow"}[180s]) >= 2
             # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
@@ -1152,7 +1128,7 @@ spec:
         topk by (cluster, namespace) (1,
           max by (cluster, namespace, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
             (
-              # 2 or more: the sidecar is neither alone nor outvoted.
+              # 2 or more: the sidecar is not alone.
               # The range keeps the ticket while a sidecar restarts, and finds the problem again.
               last_over_time(raft_cluster_alert{raft_check="voters_missing"}[180s]) >= 2
               # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
@@ -1197,7 +1173,7 @@ spec:
       expr: |
         topk by (cluster, namespace, raft_peer) (1,
           max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
-            # 2 or more: the sidecar is neither alone nor outvoted.
+            # 2 or more: the sidecar is not alone.
             # The range keeps the ticket while a sidecar restarts, and finds the problem again.
             last_over_time(raft_cluster_alert{raft_check="peer_flapping"}[180s]) >= 2
             # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
@@ -1243,7 +1219,7 @@ spec:
       expr: |
         topk by (cluster, namespace, raft_peer) (1,
           max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
-            # 2 or more: the sidecar is neither alone nor outvoted.
+            # 2 or more: the sidecar is not alone.
             # The range keeps the ticket while a sidecar restarts, and finds the problem again.
             last_over_time(raft_cluster_alert{raft_check="peer_unreachable"}[180s]) >= 2
             # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
@@ -1289,7 +1265,7 @@ spec:
       expr: |
         topk by (cluster, namespace, raft_peer) (1,
           max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
-            # 2 or more: the sidecar is neither alone nor outvoted.
+            # 2 or more: the sidecar is not alone.
             # The range keeps the ticket while a sidecar restarts, and finds the problem again.
             last_over_time(raft_cluster_alert{raft_check="follower_lagging"}[180s]) >= 2
             # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
@@ -1335,7 +1311,7 @@ spec:
       expr: |
         topk by (cluster, namespace, raft_peer) (1,
           max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
-            # 2 or more: the sidecar is neither alone nor outvoted.
+            # 2 or more: the sidecar is not alone.
             # The range keeps the ticket while a sidecar restarts, and finds the problem again.
             last_over_time(raft_cluster_alert{raft_check="term_too_high"}[180s]) >= 2
             # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
@@ -1381,7 +1357,7 @@ spec:
       expr: |
         topk by (cluster, namespace) (1,
           max by (cluster, namespace, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
-            # 2 or more: the sidecar is neither alone nor outvoted.
+            # 2 or more: the sidecar is not alone.
             # The range keeps the ticket while a sidecar restarts, and finds the problem again.
             last_over_time(raft_cluster_alert{raft_check="leader_unstable"}[180s]) >= 2
             # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
@@ -1423,7 +1399,7 @@ spec:
       expr: |
         topk by (cluster, namespace, raft_peer) (1,
           max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
-            # 2 or more: the sidecar is neither alone nor outvoted.
+            # 2 or more: the sidecar is not alone.
             # The range keeps the ticket while a sidecar restarts, and finds the problem again.
             last_over_time(raft_cluster_alert{raft_check="certificate_expiring"}[180s]) >= 2
             # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
@@ -1473,7 +1449,7 @@ spec:
         topk by (cluster, namespace, raft_peer) (1,
           max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
             (
-              # 2 or more: the sidecar is neither alone nor outvoted.
+              # 2 or more: the sidecar is not alone.
               # The range keeps the ticket while a sidecar restarts, and finds the problem again.
               last_over_time(raft_cluster_alert{raft_check="node_isolated"}[180s]) >= 2
               # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
@@ -1527,7 +1503,7 @@ spec:
         topk by (cluster, namespace, raft_peer) (1,
           max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
             (
-              # 2 or more: the sidecar is neither alone nor outvoted.
+              # 2 or more: the sidecar is not alone.
               # The range keeps the ticket while a sidecar restarts, and finds the problem again.
               last_over_time(raft_cluster_alert{raft_check="node_removed"}[180s]) >= 2
               # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
@@ -1576,7 +1552,7 @@ spec:
       expr: |
         topk by (cluster, namespace, raft_peer) (1,
           max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
-            # 2 or more: the sidecar is neither alone nor outvoted.
+            # 2 or more: the sidecar is not alone.
             # The range keeps the ticket while a sidecar restarts, and finds the problem again.
             last_over_time(raft_cluster_alert{raft_check="address_changed"}[180s]) >= 2
             # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
@@ -1622,7 +1598,7 @@ spec:
       expr: |
         topk by (cluster, namespace, raft_peer) (1,
           max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
-            # 2 or more: the sidecar is neither alone nor outvoted.
+            # 2 or more: the sidecar is not alone.
             # The range keeps the ticket while a sidecar restarts, and finds the problem again.
             last_over_time(raft_cluster_alert{raft_check="log_growing"}[180s]) >= 2
           )
@@ -1661,7 +1637,7 @@ spec:
       expr: |
         topk by (cluster, namespace, raft_peer) (1,
           max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
-            # 2 or more: the sidecar is neither alone nor outvoted.
+            # 2 or more: the sidecar is not alone.
             # The range keeps the ticket while a sidecar restarts, and finds the problem again.
             last_over_time(raft_cluster_alert{raft_check="disk_full"}[180s]) >= 2
             # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
@@ -1707,7 +1683,7 @@ spec:
       expr: |
         topk by (cluster, namespace, raft_peer) (1,
           max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
-            # 2 or more: the sidecar is neither alone nor outvoted.
+            # 2 or more: the sidecar is not alone.
             # The range keeps the ticket while a sidecar restarts, and finds the problem again.
             last_over_time(raft_cluster_alert{raft_check="disk_full_soon"}[180s]) >= 2
             # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
@@ -1753,7 +1729,7 @@ spec:
       expr: |
         topk by (cluster, namespace, raft_peer) (1,
           max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
-            # 2 or more: the sidecar is neither alone nor outvoted.
+            # 2 or more: the sidecar is not alone.
             # The range keeps the ticket while a sidecar restarts, and finds the problem again.
             last_over_time(raft_cluster_alert{raft_check="seal_failing"}[180s]) >= 2
           )
@@ -1793,7 +1769,7 @@ spec:
         topk by (cluster, namespace, raft_peer) (1,
           max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
             (
-              # 2 or more: the sidecar is neither alone nor outvoted.
+              # 2 or more: the sidecar is not alone.
               # The range keeps the ticket while a sidecar restarts, and finds the problem again.
               last_over_time(raft_cluster_alert{raft_check="source_down", raft_peer!=""}[180s]) >= 2
               # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
@@ -1813,7 +1789,7 @@ spec:
         topk by (cluster, namespace, raft_peer, raft_member) (1,
           max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
             (
-              # 2 or more: the sidecar is neither alone nor outvoted.
+              # 2 or more: the sidecar is not alone.
               # The range keeps the ticket while a sidecar restarts, and finds the problem again.
               last_over_time(raft_cluster_alert{raft_check="source_down", raft_peer=""}[180s]) >= 2
               # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
@@ -1863,7 +1839,7 @@ spec:
         topk by (cluster, namespace, raft_peer) (1,
           max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
             (
-              # 2 or more: the sidecar is neither alone nor outvoted.
+              # 2 or more: the sidecar is not alone.
               # The range keeps the ticket while a sidecar restarts, and finds the problem again.
               last_over_time(raft_cluster_alert{raft_check="token_refused"}[180s]) >= 2
               # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
@@ -1912,7 +1888,7 @@ spec:
       expr: |
         topk by (cluster, namespace, raft_peer) (1,
           max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
-            # 2 or more: the sidecar is neither alone nor outvoted.
+            # 2 or more: the sidecar is not alone.
             # The range keeps the ticket while a sidecar restarts, and finds the problem again.
             last_over_time(raft_cluster_alert{raft_check="token_expiring"}[180s]) >= 2
             # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
@@ -1958,7 +1934,7 @@ spec:
       expr: |
         topk by (cluster, namespace, raft_peer) (1,
           max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
-            # 2 or more: the sidecar is neither alone nor outvoted.
+            # 2 or more: the sidecar is not alone.
             # The range keeps the ticket while a sidecar restarts, and finds the problem again.
             last_over_time(raft_cluster_alert{raft_check="sidecar_certificate"}[180s]) >= 2
           )
@@ -1998,7 +1974,7 @@ spec:
         topk by (cluster, namespace, raft_peer) (1,
           max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
             (
-              # 2 or more: the sidecar is neither alone nor outvoted.
+              # 2 or more: the sidecar is not alone.
               # The range keeps the ticket while a sidecar restarts, and finds the problem again.
               last_over_time(raft_cluster_alert{raft_check="state_unknown"}[180s]) >= 2
               # After a repair, only a sidecar that answers counts. After 75 s, a sample is too old.
@@ -2049,7 +2025,7 @@ spec:
       expr: |
         topk by (cluster, namespace, raft_peer) (1,
           max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
-            # 2 or more: the sidecar is neither alone nor outvoted.
+            # 2 or more: the sidecar is not alone.
             # The range keeps the ticket while a sidecar restarts, and finds the problem again.
             last_over_time(raft_cluster_alert{raft_check="clock_differs"}[180s]) >= 2
           )
@@ -2088,7 +2064,7 @@ spec:
       expr: |
         topk by (cluster, namespace, raft_peer) (1,
           max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
-            # 2 or more: the sidecar is neither alone nor outvoted.
+            # 2 or more: the sidecar is not alone.
             # The range keeps the ticket while a sidecar restarts, and finds the problem again.
             last_over_time(raft_cluster_alert{raft_check="observations_dropped"}[180s]) >= 2
           )
@@ -2127,7 +2103,7 @@ spec:
       expr: |
         topk by (cluster, namespace, raft_peer) (1,
           max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
-            # 2 or more: the sidecar is neither alone nor outvoted.
+            # 2 or more: the sidecar is not alone.
             # The range keeps the ticket while a sidecar restarts, and finds the problem again.
             last_over_time(raft_cluster_alert{raft_check="reload_failed"}[180s]) >= 2
           )
@@ -2166,7 +2142,7 @@ spec:
       expr: |
         topk by (cluster, namespace, raft_peer) (1,
           max by (cluster, namespace, raft_peer, raft_member, raft_title, raft_text, raft_step, raft_more, raft_resolution, raft_url) (
-            # 2 or more: the sidecar is neither alone nor outvoted.
+            # 2 or more: the sidecar is not alone.
             # The range keeps the ticket while a sidecar restarts, and finds the problem again.
             last_over_time(raft_cluster_alert{raft_check="store_failing"}[180s]) >= 2
           )
