@@ -1,7 +1,7 @@
 """Finds out why a member is missing, and has the first step for each cause.
 
-This module has the causes that several checks share, and the functions that choose one from the evidence. A
-report carries only the name of a cause, and each sidecar makes the texts from these templates.
+This module has the causes that several checks share, and the functions that choose one from the evidence. An
+observation carries only the name of a cause, and each sidecar makes the texts from these templates.
 """
 
 from collections.abc import Collection
@@ -282,9 +282,9 @@ def details(inputs: CheckInput, peers: Collection[str]) -> str:
     A failing name server comes first, because no member can return until it is repaired.
     """
     sentences = []
-    if hosts := without_name_server(inputs.signs):
+    if hosts := without_name_server(inputs.signs) & inputs.state.members.keys():
         sentences.append(f"The name server is failing on {inputs.state.names_of(hosts)}, so repair that too.")
-    for peer in sorted(peers, key=inputs.name):
+    for peer in sorted(inputs.state.members.keys() & peers, key=inputs.name):
         if address := new_address(inputs, peer):
             whose = "Its" if len(peers) == 1 else f"{inputs.name(peer)}'s"
             sentences.append(f"{whose} new address is {address}.")
@@ -299,7 +299,7 @@ def crash_sentences(inputs: CheckInput, peers: Collection[str]) -> list[str]:
 
     Only they may have crashed. A server that is paused or lacks CPU time goes offline with an open port.
     """
-    members = ((peer, inputs.state.members[peer]) for peer in peers)
+    members = ((peer, each) for peer, each in inputs.state.members.items() if peer in peers)
     closed = [peer for peer, each in members if each.is_flapping(inputs.now) and each.failed_with_closed_port]
     text = "{member} closed {its} Raft port, so look for a panic or an OOM kill."
     return [inputs.about(*closed).text(text)] if closed else []

@@ -2,40 +2,38 @@
 
 from typing import Final
 
+from raft_exporter.cluster.observation import Sight
 from raft_exporter.cluster.state import ClusterState
-from raft_exporter.cluster.states import Reason, State
-from raft_exporter.health.checks.check import Cause
+from raft_exporter.health.checks.causes import HOST_SILENT
+from raft_exporter.health.checks.check import Cause, CheckInput
 from raft_exporter.health.checks.quorum import LAST_RESORT
-from raft_exporter.health.inputs.sidecar_status import SidecarStatus
-from raft_exporter.health.inputs.templates import TemplateContext
-from raft_exporter.health.write_sentences import WriteEffect
+from raft_exporter.health.moment.moment import ClusterMoment
+from raft_exporter.health.texts.names import about_known, names_of
 
+UNCONFIRMED: Final = "No other sidecar confirms this. If only this node is cut off, the cluster works."
+HALF_LOST: Final = "Half of the voters are unreachable, and neither half is a majority."
 NETWORK_OR_POWER: Final = Cause(
     "network_or_power",
     "Check network and power: open the console of {member}. If a host is off, {boot}. Otherwise, "
     f"run raft-exporter doctor there, and repair the network. {LAST_RESORT}",
-    effect=WriteEffect.MAY_BE_BLOCKED,
+    HOST_SILENT.summary,
 )
 
 
-def lost_voters(state: ClusterState) -> list[str]:
-    """Return the ids of the other voters that this node can't reach.
-
-    A voter is left out if its port gives a wrong answer, for example by closing the probe's connection. Its
-    address is then reachable.
-    """
-    return [
-        member.server.id
-        for member in state.members.voters
-        if member is not state.own and member.detected.state is not State.ONLINE
-        if member.detected.reason is not Reason.BAD_ANSWER
-    ]
+def unreachable_voters(moment: ClusterMoment) -> list[str]:
+    """Return the voters that may have failed, or may only be on the other side of a partition."""
+    return [peer for peer in moment.witnesses.voters if moment.sights[peer] is Sight.UNREACHABLE]
 
 
-def who_is_lost(state: ClusterState, sidecar: SidecarStatus) -> str:
-    """Return a sentence that names the voters that this node can't reach."""
-    about = TemplateContext.of(state.members, state.name_of, sidecar, lost_voters(state))
-    return f"{about.text('{member} {is}')} unreachable from {own_name(state)}."
+def is_half_lost(moment: ClusterMoment) -> bool:
+    """Return whether exactly half of the voters are unreachable. No side of a partition can then work."""
+    return 0 < 2 * len(unreachable_voters(moment)) == len(moment.witnesses.voters)
+
+
+def who_is_lost(moment: ClusterMoment, inputs: CheckInput) -> str:
+    """Return a sentence that names the unreachable voters, and the nodes that can't reach them."""
+    lost = about_known(inputs, unreachable_voters(moment)).text("{member} {is}")
+    return f"{lost} unreachable from {names_of(inputs, moment.witnesses.seen)}."
 
 
 def own_name(state: ClusterState) -> str:

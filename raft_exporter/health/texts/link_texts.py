@@ -1,14 +1,26 @@
 """The words for a diagnosis of failed links: which hosts can't connect, and where to look for the fault."""
 
 from collections.abc import Iterator, Set
+from typing import Final
 
+from raft_exporter.cluster.evidence import Sign
 from raft_exporter.cluster.names import listed
 from raft_exporter.health.checks.check import CheckInput
 from raft_exporter.health.moment.link_diagnosis import DirectedLink, LinkDiagnosis
+from raft_exporter.health.moment.moment import ClusterMoment
+from raft_exporter.health.texts.names import names_of
+
+_SOME_FAIL: Final = "Some servers can't connect to the Raft port of others."
+_FIND_LINKS: Final = (
+    "Find the failed links with raft-exporter status --details. Then check the firewalls for the Raft port."
+)
+"""The texts for links with an end that this sidecar does not know."""
 
 
 def what_fails(inputs: CheckInput, found: LinkDiagnosis) -> str:
     """Return the sentences that name the hosts at fault, and then the failed links that no host explains."""
+    if not _has_known_ends(inputs, found):
+        return _SOME_FAIL
     if not found.hosts and len(found.failed) == len(found.running) * (len(found.running) - 1) > 2:
         return "No server can connect to the Raft port of another one."
     of_hosts = (
@@ -22,16 +34,15 @@ def what_fails(inputs: CheckInput, found: LinkDiagnosis) -> str:
 
 def _links(inputs: CheckInput, links: Set[DirectedLink]) -> Iterator[str]:
     """Yield few sentences that together name all ``links``."""
-    names_of = inputs.state.names_of
     mutual = {link for link in links if link[::-1] in links}
     for sources, targets in _groups(inputs, mutual):
         if len(sources) == len(targets) == 1:
-            yield f"{names_of(sources | targets)} can't connect to each other's Raft port."
+            yield f"{names_of(inputs, sources | targets)} can't connect to each other's Raft port."
         else:
             side = inputs.about(*targets).text("{member} {is}")
-            yield f"{side} cut off from {names_of(sources)} on the Raft port."
+            yield f"{side} cut off from {names_of(inputs, sources)} on the Raft port."
     for sources, targets in _groups(inputs, links - mutual):
-        yield f"{names_of(sources)} can't connect to the Raft port of {names_of(targets)}."
+        yield f"{names_of(inputs, sources)} can't connect to the Raft port of {names_of(inputs, targets)}."
 
 
 def _groups(inputs: CheckInput, links: Set[DirectedLink]) -> Iterator[tuple[set[str], set[str]]]:
@@ -50,6 +61,8 @@ def _groups(inputs: CheckInput, links: Set[DirectedLink]) -> Iterator[tuple[set[
 
 def where_to_look(inputs: CheckInput, found: LinkDiagnosis) -> str:
     """Return the first step for failed links, with the hosts, the direction and the port."""
+    if not _has_known_ends(inputs, found):
+        return _FIND_LINKS
     ports = {inputs.state.members[link.target].server.address.rpartition(":")[2] for link in found.failed}
     port = f"port {min(ports)}" if len(ports) == 1 and min(ports).isdigit() else "the Raft port"
     suspects = found.suspects
@@ -63,3 +76,14 @@ def where_to_look(inputs: CheckInput, found: LinkDiagnosis) -> str:
     }
     where = "the firewall and the routes" if ways == {"outgoing"} else "the firewall"
     return about.step(f"On {{member}}, check {where} for {listed(sorted(ways))} connections to {port}.")
+
+
+def failing_requests(inputs: CheckInput, moment: ClusterMoment) -> str:
+    """Return a sentence about the servers that can't connect to the leader. Empty if all can."""
+    sources = {link.source for link in moment.links.failed if link.target == moment.leader}
+    effect = "fail" if sources.issubset(moment.witnesses.showing(Sign.REQUESTS_FAIL)) else "may fail"
+    return f"Requests through {names_of(inputs, sources)} {effect}." if sources else ""
+
+
+def _has_known_ends(inputs: CheckInput, found: LinkDiagnosis) -> bool:
+    return all(end in inputs.state.members for link in found.failed for end in link)

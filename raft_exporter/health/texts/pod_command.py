@@ -15,8 +15,9 @@ from raft_exporter.health.checks.members import COMMIT_STALLED
 from raft_exporter.health.checks.node import TEST_ALERT
 from raft_exporter.health.checks.slow_writes import COMMIT_SLOW
 from raft_exporter.health.inputs.sidecar_status import SidecarStatus
-from raft_exporter.health.problems.problem import Problem
+from raft_exporter.health.problems.problem import Phase, Problem
 from raft_exporter.health.texts.isolation import NETWORK_OR_POWER
+from raft_exporter.health.texts.member_causes import LEFT, OFFLINE
 
 BEFORE_COMMAND: Final = " Run: "
 DESCRIBE: Final = "kubectl describe pod {pod} -n {namespace}"
@@ -34,7 +35,7 @@ _POD_MAY_BE_GONE: Final = {
     cause.name
     for cause in (
         *(causes.HOST_SILENT, causes.NO_POD, causes.UNRESOLVED, causes.REPLACED),
-        *(causes.SCALED_DOWN, causes.STOPPED_AFTER_STALL, NETWORK_OR_POWER),
+        *(causes.SCALED_DOWN, causes.STOPPED_AFTER_STALL, NETWORK_OR_POWER, OFFLINE, LEFT),
     )
 }
 """The causes that can mean that the member's pod is not running.
@@ -70,6 +71,8 @@ def with_pod_command(
 
 def _template(problem: Problem, sidecar: SidecarStatus) -> str:
     cause = problem.cause.name if problem.cause else ""
+    if problem.phase is Phase.UNVERIFIED:
+        return DOCTOR
     if problem.check is LEADER_STALLED:
         return _DELETE
     if cause == causes.SEALED.name:

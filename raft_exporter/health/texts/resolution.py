@@ -21,7 +21,9 @@ from raft_exporter.health.outages import BETWEEN_OUTAGES, last_outage
 from raft_exporter.health.past import Topic
 from raft_exporter.health.playback import Second
 from raft_exporter.health.problems.present import RISK, WRITES
-from raft_exporter.health.texts.explanations import cause_of
+from raft_exporter.health.texts.link_texts import what_fails
+from raft_exporter.health.texts.member_causes import by_cause
+from raft_exporter.health.texts.names import about_known
 from raft_exporter.health.texts.wording import Writer
 from raft_exporter.health.write_sentences import NO_ALL_CLEAR, WriteEffect, joined, work_again_after
 
@@ -77,7 +79,8 @@ def _goes_on(alert: Alert, second: Second) -> bool:
 def _writes_are_back(alert: Alert, second: Second) -> str:
     past, outage = second.past, last_outage(second.past)
     if outage.end < alert.since:
-        return WriteEffect.WORK
+        was_blind = alert.opened.check.meaning.doubts_writes
+        return joined("The sidecars can check the cluster again." if was_blind else "", WriteEffect.WORK)
     # If writes were unknown just before or after the outage, any figure could be far too short.
     doubt = past.of(Topic.IN_DOUBT).episode(BETWEEN_OUTAGES)
     is_whole = past.of(Work.UNKNOWN).since(doubt.start).total < _UNKNOWN_AT_MOST
@@ -90,11 +93,14 @@ def _writes_are_back(alert: Alert, second: Second) -> str:
 
 
 def _still_wrong(second: Second, inputs: CheckInput) -> Iterator[str]:
+    """Yield a sentence about each faulty voter and the failed links, or ``ALL_WELL``."""
     moment = second.moment
     faulty = [peer for peer in moment.seats if peer in moment.faults]
-    for peer in sorted(faulty, key=inputs.name):
-        cause = cause_of(peer, moment)
-        yield replace(inputs.about(peer), says_still=not cause.is_recovery).text(cause.summary)
+    for cause, peers in by_cause(faulty, moment).items():
+        # A member that is on its way back has made progress, so "still" does not fit.
+        yield replace(about_known(inputs, peers), says_still=not cause.is_recovery).text(cause.summary)
+    if moment.links.failed:
+        yield what_fails(inputs, moment.links)
     if any(each.check is DATA_LOST for each in second.problems):
         yield LOSS_IS_OPEN
     elif not faulty and not moment.links.failed:

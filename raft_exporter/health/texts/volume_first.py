@@ -14,9 +14,11 @@ from raft_exporter.health.checks.writes_unknown import ALL_SEALED
 from raft_exporter.health.inputs.sidecar_status import SidecarStatus
 from raft_exporter.health.inputs.templates import TemplateContext
 from raft_exporter.health.problems.problem import Problem
+from raft_exporter.health.texts.member_causes import OFFLINE
 
 _WAITS_FOR_START: Final = {
-    cause.name for cause in (causes.SEALED, causes.REFUSED, causes.API_CLOSED, causes.CRASHES, causes.EMPTIED)
+    cause.name
+    for cause in (OFFLINE, causes.SEALED, causes.REFUSED, causes.API_CLOSED, causes.CRASHES, causes.EMPTIED)
 }
 """The names of the causes whose advice is to start, restart or unseal the server."""
 REPAIR_VOLUME: Final = (

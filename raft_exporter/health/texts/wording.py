@@ -10,7 +10,7 @@ from msgspec.structs import replace
 from raft_exporter.cluster.observation import LocalFault
 from raft_exporter.health.alerts.gravity import Gravity
 from raft_exporter.health.checks import slow_writes
-from raft_exporter.health.checks.causes import ACCEPT_SIZE
+from raft_exporter.health.checks.causes import ACCEPT_SIZE, MAY_LEAD
 from raft_exporter.health.checks.check import CheckInput, Finding, HealthCheck, Subject
 from raft_exporter.health.checks.data_lost import DATA_LOST
 from raft_exporter.health.checks.leader import RECURRING
@@ -25,12 +25,13 @@ from raft_exporter.health.playback import Second
 from raft_exporter.health.problems.present import RISK, WRITES, PresentProblem
 from raft_exporter.health.problems.problem import Phase, Problem
 from raft_exporter.health.texts.explanations import explanation_of, with_lost_packets
+from raft_exporter.health.texts.isolation import UNCONFIRMED, is_half_lost
+from raft_exporter.health.texts.names import about_known, known, names_of
 from raft_exporter.health.texts.pod_command import with_pod_command
 from raft_exporter.health.texts.remote import MOVE_SIDECAR, ONLY_API, reaches_only_api
 from raft_exporter.health.texts.volume_first import volume_first
 from raft_exporter.health.write_sentences import WriteEffect, joined, still_work_with
 
-UNCONFIRMED: Final = "No other sidecar confirms this. If only this node is cut off, the cluster works."
 _LONG_STEP: Final = 300
 """The length in characters above which a step gets no further sentence. It must fit into two labels."""
 
@@ -51,10 +52,7 @@ class Writer:
 
     def knows(self, problem: PresentProblem) -> bool:
         """Return whether a problem is about a known member. Another sidecar could name any id."""
-        state = self.inputs.state
-        return (
-            problem.peer in {"", self.own} or problem.peer in state.members or problem.peer in state.expected
-        )
+        return bool(known(self.inputs, [problem.peer]))
 
     def details_of(self, problem: PresentProblem) -> Finding | None:
         """Return what this sidecar has found, if it sees the local fault of a problem itself."""
@@ -75,7 +73,6 @@ class Writer:
         """Return a problem with its texts."""
         inputs, moment, check = self.inputs, self.second.moment, problem.check
         finding = with_lost_packets(self._finding(problem), problem, self.second, inputs)
-        about = inputs.about(*finding.members)
         facts = Problem(
             check=check,
             peer=problem.peer,
@@ -83,59 +80,68 @@ class Writer:
             since=self.observed(problem.since),
             active_in=0.0 if problem.confirmed_in == inf else max(problem.confirmed_in, 0.0),
             cause=finding.cause,
-            members=finding.members,
+            members=known(inputs, finding.members),
             abandoned=finding.abandoned,
             blocks_writes=_blocks_writes(problem, moment),
             name=self.name_of(problem),
             muted=problem.is_muted,
             waits_for=0.0 if problem.restart_in == inf else max(problem.restart_in, 0.0),
         )
-        step = finding.specific_step or check.step_for(finding.cause, about, abandoned=finding.abandoned)
-        volume, step = volume_first(facts, inputs.state, inputs.sidecar) or ("", self._with_size(step, facts))
-        step = self._step_about_data(problem) or step
-        step = with_pod_command(step, facts, inputs.state, inputs.sidecar, moment.leader or "")
-        effect, what = _effect(problem, moment), joined(_what_is_wrong(check, finding, about), volume)
-        of_writes = effect if check.affects_writes else None
         if self._rests_on_failed_probes(problem):
             return replace(facts, title=ONLY_API, summary=ONLY_API, step=MOVE_SIDECAR)
-        still_work = moment.writes.work in WORKING and not check.delivery.omits_writes_sentence
+        about = inputs.about(*facts.members)
+        step = finding.specific_step or check.step_for(finding.cause, about, abandoned=finding.abandoned)
+        volume, step = volume_first(facts, inputs.state, inputs.sidecar) or ("", self._with_size(step, facts))
+        effect = _effect(problem, finding, moment)
+        what = joined(_what_is_wrong(check, finding, about), volume)
+        of_writes = effect if check.affects_writes else None
+        still_work = _is_known_to_work(moment) and not check.delivery.omits_writes_sentence
         return replace(
             facts,
             title=joined(effect, what),
             summary=joined(what, None if of_writes else effect, finding.detail),
-            text=joined(finding.detail, _about_writes(problem, moment)),
+            text=joined(finding.detail, _about_writes(problem, effect, moment)),
             effect=joined(of_writes or (WriteEffect.STILL_WORK if still_work else "")),
-            step=for_system(step, inputs.sidecar.instance),
+            step=self._with_commands(self._step_about_data(problem) or step, facts),
         )
 
     def unverified(self, problem: PresentProblem) -> Problem:
         """Return a problem that no sidecar sees at present, although nothing shows its end."""
-        about = self.inputs.about(*(problem.missing or (problem.peer,)))
-        finding, node = Finding(cause=problem.cause), problem.local[0] if problem.local else ""
-        why = "The sidecars can't tell yet whether it has ended."
-        if node:
-            why = f"The sidecar on {self.inputs.name(node)} does not report whether it has ended."
-        what = _what_is_wrong(problem.check, finding, about) or about.text("{member} {is} unavailable.")
-        step = (
-            f"Check whether the problem persists. If it does: {problem.check.step_for(problem.cause, about)}"
-        )
-        return Problem(
-            check=problem.check,
+        check, about = problem.check, about_known(self.inputs, problem.missing or (problem.peer,))
+        what = _what_is_wrong(check, Finding(cause=problem.cause), about)
+        what = what or about.text("{member} {is} unavailable." if problem.missing else "")
+        why, verb = self._why_unverified(problem)
+        facts = Problem(
+            check=check,
             peer=problem.peer,
             phase=Phase.UNVERIFIED,
             since=self.observed(problem.since),
             cause=problem.cause,
-            members=problem.missing or ((problem.peer,) if problem.peer else ()),
-            blocks_writes=None if problem.check.affects_writes else False,
+            members=known(self.inputs, filter(None, problem.missing or (problem.peer,))),
+            blocks_writes=None if check.affects_writes else False,
             name=self.name_of(problem),
-            title=joined(
-                WriteEffect.MAY_BE_BLOCKED if problem.check.affects_writes else problem.check.stated_effect,
-                what,
-            ),
+            title=joined(WriteEffect.MAY_BE_BLOCKED if check.affects_writes else check.stated_effect, what),
             summary=joined(what, "This is unverified.", why),
             text=joined("This is unverified.", why),
-            step=for_system(step, self.inputs.sidecar.instance),
         )
+        step = f"{verb} whether the problem persists. If it does: {check.step_for(problem.cause, about)}"
+        return replace(facts, step=self._with_commands(step, facts))
+
+    def _why_unverified(self, problem: PresentProblem) -> tuple[str, str]:
+        """Return why no sidecar can tell whether a problem has ended, and the first words of the step."""
+        if not problem.local:
+            return "The sidecars can't tell yet whether it has ended.", "Check"
+        node, name = problem.local[0], names_of(self.inputs, problem.local[:1])
+        if node in self.second.moment.witnesses.seen:
+            doctor = f"Run raft-exporter doctor on {name}, and check"
+            return f"The sidecar on {name} can't tell whether it has ended.", doctor
+        return f"The sidecar on {name} does not report whether it has ended.", "Check that sidecar, and"
+
+    def _with_commands(self, step: str, problem: Problem) -> str:
+        """Return a step whose commands fit this sidecar's pod and instance."""
+        state, sidecar, leader = self.inputs.state, self.inputs.sidecar, self.second.moment.leader or ""
+        step = with_pod_command(step, problem, state, sidecar, leader if leader in state.members else "")
+        return for_system(step, sidecar.instance)
 
     def _finding(self, problem: PresentProblem) -> Finding:
         inputs, latency = self.inputs, self.inputs.trends.slow_writes.latency
@@ -170,19 +176,15 @@ class Writer:
         """The usual advice can destroy what is left of the data, so that must be saved first."""
         for other in self.second.problems:
             follows_loss = other.check is DATA_LOST and problem.check is not TEST_ALERT
-            if (
-                other.check.meaning.about_data
-                and other.is_due
-                and (problem.check.is_about_writes or follows_loss)
-            ):
+            comes_first = problem.check.is_about_writes or follows_loss
+            if other.check.meaning.about_data and other.is_due and comes_first:
                 finding = self._finding(other)
-                return finding.specific_step or other.check.step_for(
-                    finding.cause, self.inputs.about(*finding.members)
-                )
+                about = about_known(self.inputs, finding.members)
+                return finding.specific_step or other.check.step_for(finding.cause, about)
         return ""
 
     def _rests_on_failed_probes(self, problem: PresentProblem) -> bool:
-        """Return whether the usual texts would blame a working cluster whose ports this sidecar can't reach."""
+        """Return whether the usual texts would blame a working cluster whose ports are out of reach."""
         inputs = self.inputs
         is_of_probes = problem.subject in {WRITES, RISK} or problem.check in {NODE_ISOLATED, PEER_OFFLINE}
         return is_of_probes and reaches_only_api(inputs.state, inputs.now, is_remote=inputs.sidecar.is_remote)
@@ -206,13 +208,13 @@ def _blocks_writes(problem: PresentProblem, moment: ClusterMoment) -> bool | Non
     return (moment.writes.work is Work.BLOCKED and moment.is_proven) or None
 
 
-def _effect(problem: PresentProblem, moment: ClusterMoment) -> WriteEffect | None:
+def _effect(problem: PresentProblem, finding: Finding, moment: ClusterMoment) -> WriteEffect | None:
     """Return the first sentence of a title. The state of writes takes precedence over the usual effect."""
     usual = problem.check.effect_for(problem.cause)
-    if problem.subject == RISK and all(
-        moment.faults[each].kind is Kind.CANNOT_CONNECT for each in problem.missing
-    ):
-        return WriteEffect.ONE_MORE_MAY_STOP if problem.missing else usual
+    if problem.subject == RISK and finding.cause is MAY_LEAD:
+        return WriteEffect.MAY_BE_BLOCKED
+    if {moment.faults[each].kind for each in problem.missing} == {Kind.CANNOT_CONNECT}:
+        return WriteEffect.ONE_MORE_MAY_STOP
     if problem.subject != WRITES or problem.cause is RECURRING:
         return usual
     if problem.gravity is Gravity.MAY_STOP:
@@ -223,16 +225,18 @@ def _effect(problem: PresentProblem, moment: ClusterMoment) -> WriteEffect | Non
     return WriteEffect.BLOCKED if is_unsure and moment.writes.work is Work.BLOCKED else usual
 
 
-def _about_writes(problem: PresentProblem, moment: ClusterMoment) -> str:
+def _about_writes(problem: PresentProblem, effect: WriteEffect | None, moment: ClusterMoment) -> str:
     """Return whether writes work, unless the title says that."""
     if problem.subject == WRITES:
-        return "" if moment.is_proven or problem.gravity is Gravity.UNKNOWN else UNCONFIRMED
-    return "" if problem.check.delivery.omits_writes_sentence else state_of_writes(moment)
+        is_sure = moment.is_proven or problem.gravity is Gravity.UNKNOWN or is_half_lost(moment)
+        return "" if is_sure else UNCONFIRMED
+    is_in_title = problem.check.affects_writes or effect is WriteEffect.MAY_BE_BLOCKED
+    return "" if is_in_title or problem.check.delivery.omits_writes_sentence else state_of_writes(moment)
 
 
 def state_of_writes(moment: ClusterMoment) -> str:
     """Return whether writes work at present, and with how many voters if one is missing."""
-    if moment.writes.work not in WORKING:
+    if not _is_known_to_work(moment):
         is_blocked = moment.writes.work is Work.BLOCKED and moment.is_proven
         return WriteEffect.BLOCKED if is_blocked else WriteEffect.UNKNOWN
     if moment.writes.obstacle:
@@ -241,3 +245,8 @@ def state_of_writes(moment: ClusterMoment) -> str:
     faults = (fault for peer, fault in moment.faults.items() if peer in seats)
     out = sum(fault.is_lost or fault.kind in {Kind.CUT_OFF, Kind.LEFT} for fault in faults)
     return still_work_with(len(seats) - out, len(seats)) if out else WriteEffect.STILL_WORK
+
+
+def _is_known_to_work(moment: ClusterMoment) -> bool:
+    """Members that answer probes prove nothing about writes while no source names a leader."""
+    return moment.writes.work in WORKING and not (moment.writes.is_assumed and moment.leader is None)
