@@ -22,10 +22,16 @@ from raft_exporter.cluster.readings import leader_silence
 from raft_exporter.cluster.states import State
 from raft_exporter.health.observing.voter_input import VoterInput
 from raft_exporter.health.verdict.failure_tolerance import Quorum, quorum_of
+from raft_exporter.health.verdict.standing import Standing, Voter
 from raft_exporter.views.cluster_view import node_view
 from tests.cluster.story import N1, N2, N3, Story, examples, leading, probe, status, unanswered
 
 ONLINE, OFFLINE, UNKNOWN = State.ONLINE, State.OFFLINE, State.UNKNOWN
+STANDINGS = {
+    ONLINE: Voter(Standing.COUNTS, takes_part=True),
+    OFFLINE: Voter(Standing.LOST),
+    UNKNOWN: Voter(Standing.UNKNOWN),
+}
 
 
 def test_elections_and_leader_changes_are_counted(story):
@@ -128,18 +134,18 @@ def test_the_samples_of_a_timer_are_added(story):
 def test_only_voters_count_in_the_quorum():
     observer = Server(id="n4", address="10.0.0.4:7000", suffrage=Suffrage.NONVOTER)
     story = Story(N1, N2, N3, observer)
-    story.detect(leading(), probe("n2"), probe("n4"), at=1.0)
+    story.run(2.0, leading(), probe("n2"), probe("n4"))
     assert story.verdict().quorum == Quorum(3, 2, 2, 1, None)
 
 
 def test_an_unknown_voter_is_no_failure():
     assert Story.without_node().verdict().quorum is None, "no member is known"
     story = Story(N1, N2)
-    story.detect(leading(), at=60.0)
+    story.run(60.0, leading(), every=1.0)
     assert story.verdict().quorum == Quorum(
         voters=2, quorum=2, voters_online=1, voters_unknown=1, failure_tolerance=None
     )
-    story.detect(probe("n2"), at=60.1)
+    story.run(60.5, leading(), probe("n2"))
     assert story.verdict().quorum == Quorum(2, 2, 2, 0, 0)
 
 
@@ -172,10 +178,9 @@ def test_up_depends_on_the_status_or_else_on_the_probe(story):
 )
 def test_quorum_arithmetic(states, expected, lost):
     story = Story(*(Server(f"n{number}", f"10.0.0.{number}:7000") for number in range(1, len(states) + 1)))
+    voters = {peer: STANDINGS[state] for peer, state in zip(story.table.members, states, strict=True)}
     for member, state in zip(story.table.members.values(), states, strict=True):
         member.detected = replace(member.detected, state=state)
-        member.add_log(10, story.now)
-    voters = story.health.voters(story.table, story.now)
     assert quorum_of(VoterInput.of(story.table, story.now), voters) == replace(expected, lost=lost)
 
 

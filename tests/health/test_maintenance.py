@@ -16,6 +16,7 @@ from raft_exporter.cluster.evidence import (
     Suffrage,
 )
 from raft_exporter.health.advice.restart import restart_advice
+from raft_exporter.health.alert_timers import TICKET_WAIT
 from raft_exporter.health.checks import BY_NAME
 from raft_exporter.health.inputs.sidecar_status import SidecarStatus
 from tests.cluster.story import (
@@ -197,7 +198,7 @@ def test_a_maintenance_does_not_mute_what_no_restart_causes(check, sidecar, evid
     sidecars.maintain("n1")
     sidecars["n1"].sidecar, sidecars.evidence["n1"] = sidecar, evidence
     assert {answer[2:] for answer in sidecars.run(32).answers()} == {(f"{check} n1",)}
-    assert check in {problem.check.name for problem in sidecars["n1"].health.unmuted(sidecars["n1"].table)}
+    assert (check, "n1") in sidecars.run(TICKET_WAIT)["n1"].series
     assert not BY_NAME[check].meaning.caused_by_restart or BY_NAME[check].affects_writes
 
 
@@ -249,6 +250,7 @@ def test_beside_a_maintenance_a_dead_voter_pages_without_waiting_for_one_that_ca
     """Of five voters, only n1, n2 and n4 would remain, so the return of n4 restores no failure tolerance."""
     sidecars = Sidecars(5, writes=True)
     sidecars.maintain("n5", at="n1")
-    sidecars.dead = {"n3", "n4"}
-    sidecars.run(3).dead, sidecars.without_entries = {"n3"}, {"n4"}
+    sidecars.dead = {"n4", "n5"}
+    sidecars.run(3).dead, sidecars.without_entries = {"n5"}, {"n4"}
+    sidecars.run(3).dead = {"n3", "n5"}
     assert "quorum_at_risk" in sidecars.run(17)["n1"].names()

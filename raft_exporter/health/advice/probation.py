@@ -6,11 +6,14 @@ A gap is either a restart or a dropout. A restart is routine, so it costs only a
 """
 
 from collections.abc import Iterator, Mapping, Sequence
+from itertools import permutations, starmap
 from math import ceil
 from typing import Final, NamedTuple
 
+from raft_exporter.cluster.observation import Symptom
 from raft_exporter.health.history.write_periods import union
 from raft_exporter.health.moment.faults import Kind
+from raft_exporter.health.moment.link_diagnosis import DirectedLink, diagnosis_of
 from raft_exporter.health.moment.writes import Work
 from raft_exporter.health.past import Past, TimeSpan, Topic, Trace, kind_topic, link_subject
 
@@ -30,10 +33,14 @@ _REJOINS_IN: Final = 15.0
 The leader waits for up to 10 s before it sends to a failed follower again. So a restarted voter can count at
 first, and then fall behind.
 """
+_ELECTED_IN: Final = 20.0
+"""Seconds after the leader's stop until each voter follows its successor. An election can take 15 s."""
 _LEARNS_IN: Final = 5.0
 """Seconds after an election until the report of each voter's sidecar names the new leader."""
 _LINK_FAILS: Final = 5
 """Seconds from which a failed link is a gap. The sidecars notice a stop or a start at different moments."""
+_APPLIES_IN: Final = 50
+"""Seconds from which a state machine without progress is a gap. Telemetry reports progress late."""
 
 
 class Gap(NamedTuple):
@@ -66,14 +73,10 @@ def probations(past: Past, voters: Sequence[str]) -> dict[str, Probation]:
 def gaps_of(past: Past, peer: str, voters: Sequence[str]) -> list[Gap]:
     """Return the recent gaps of one of the ``voters``, the oldest first.
 
-    While no group of sidecars could judge an outage, each voter may have been out of action. That a voter has
-    crashed often is no gap.
+    A gap is a restart only if the process is known to have ended: a silent host may only be cut off.
     """
-    stops = [past.of(topic, peer) for topic in (Topic.STOPPED, Topic.RESTARTED)]
-    faults = [past.of(kind_topic(kind), peer) for kind in Kind if kind not in {Kind.CRASHES, Kind.CUT_OFF}]
-    links = [past.of(Topic.LINK_FAILS, link_subject((other, peer))).at_least(_LINK_FAILS) for other in voters]
-    unjudged = past.of(Topic.UNPROVEN).at_least(_LINK_FAILS).overlapping(past.of(Work.BLOCKED))
-    traces = (*stops, *faults, *links, unjudged, past.of(Topic.LAGS, peer), _cut_off(past, peer, voters))
+    stops, links = _stops(past, peer, voters), _failed_links(past, peer, voters)
+    traces = (*stops, *links, *_other_faults(past, peer, voters))
     spans = union(
         (start, end + AFTER_RESTART) for each in traces for start, end in each.last(_REMEMBERED).spans
     )
@@ -82,22 +85,66 @@ def gaps_of(past: Past, peer: str, voters: Sequence[str]) -> list[Gap]:
         has_stopped = any(stop.since(start).start < end for stop in stops)
         rejoins = any(stop.since(start - _REJOINS_IN).start < start for stop in stops)
         # A voter that the log has never seen working may be starting, like the sidecars.
-        starts = past.of(Topic.WELL, peer).start >= start - _LEARNS_IN
-        if rejoins and not has_stopped and gaps:
+        is_new = past.now - _REMEMBERED < start <= past.of(Topic.WELL, peer).start + _LEARNS_IN
+        is_blocked = any(link.since(start).start < end for link in links)
+        is_restart = (has_stopped or rejoins or is_new) and not is_blocked
+        if is_restart and rejoins and not has_stopped and gaps:
             gaps.pop()
-        gaps.append(Gap(min(end - AFTER_RESTART, past.now), has_stopped or rejoins or starts))
+        gaps.append(Gap(min(end - AFTER_RESTART, past.now), is_restart))
     return gaps
 
 
+def _stops(past: Past, peer: str, voters: Sequence[str]) -> list[Trace]:
+    """Return when a voter's process had ended. A link that rejects the probes only looks like that."""
+    restarts = past.of(Topic.RESTARTED, peer)
+    links = (_failures(past, DirectedLink(other, peer)) for other in voters)
+    rejected = {span for link in links for span in restarts.overlapping(link).spans}
+    quick = Trace(tuple(span for span in restarts.spans if span not in rejected), past.now)
+    return [quick, *(past.of(kind_topic(kind), peer) for kind in (Kind.DOWN, Kind.LEFT))]
+
+
+def _failures(past: Past, link: DirectedLink) -> Trace:
+    return past.of(Topic.LINK_FAILS, link_subject(link)).at_least(_LINK_FAILS)
+
+
+def _other_faults(past: Past, peer: str, voters: Sequence[str]) -> Iterator[Trace]:
+    """Yield when a voter was out of action, other than by a failed link. That it crashes often is no gap."""
+    yield from (past.of(kind_topic(kind), peer) for kind in Kind if kind not in {Kind.CRASHES, Kind.CUT_OFF})
+    yield _cut_off(past, peer, voters)
+    yield past.of(Topic.LAGS, peer)
+    yield past.of(Symptom.NOT_APPLYING, peer).at_least(_APPLIES_IN)
+    # While no group of sidecars could judge an outage, each voter may have been out of action.
+    yield past.of(Topic.UNPROVEN).at_least(_LINK_FAILS).overlapping(past.of(Work.BLOCKED))
+
+
+def _failed_links(past: Past, peer: str, voters: Sequence[str]) -> list[Trace]:
+    """Return when a link between a voter and another one failed, unless the other one was at fault."""
+
+    def is_at_fault(span: TimeSpan) -> bool:
+        at = (span.start + min(span.end, past.now)) / 2
+        running = {each for each in voters if past.of(Topic.WELL, each).since(at).start == at}
+        links = starmap(DirectedLink, permutations(running, 2))
+        failed = {link for link in links if _failures(past, link).since(at).start == at}
+        return peer in diagnosis_of(running, failed).suspects
+
+    own = (link for other in voters for link in (DirectedLink(peer, other), DirectedLink(other, peer)))
+    return [Trace(tuple(filter(is_at_fault, _failures(past, link).spans)), past.now) for link in own]
+
+
 def _cut_off(past: Past, peer: str, voters: Sequence[str]) -> Trace:
-    """Return when a voter did not follow the leader. The voters learn of a new leader one after the other."""
+    """Return when a voter did not follow the leader, except while the cluster was changing its leader.
+
+    The voters learn of a new leader one after the other. The signs of a change are a new leader, and the stop
+    of another voter.
+    """
     changes = [at for each in voters for span in past.of(Topic.LEADS, each).spans for at in span]
+    of_others = (stop for each in voters if each != peer for stop in _stops(past, each, voters))
+    stops = [span for stop in of_others for span in stop.spans]
 
     def awaits_election(span: TimeSpan) -> bool:
-        return any(
-            abs(span.start - at) <= _LEARNS_IN and min(span.end, past.now) - at <= _LEARNS_IN
-            for at in changes
-        )
+        start, end = span.start + _LEARNS_IN, min(span.end, past.now)
+        follows_change = any(end - _LEARNS_IN <= at <= start for at in changes)
+        return follows_change or any(stop.start <= start and end - _ELECTED_IN < stop.end for stop in stops)
 
     spans = past.of(kind_topic(Kind.CUT_OFF), peer).spans
     return Trace(tuple(span for span in spans if not awaits_election(span)), past.now)

@@ -12,6 +12,7 @@ from msgspec import Struct
 from msgspec.structs import replace
 
 from raft_exporter.cluster.evidence import Sign
+from raft_exporter.cluster.observation_log import FRESH
 from raft_exporter.cluster.quorum import majority
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import Reason
@@ -166,7 +167,7 @@ class _Restart(RestartQuestion):
         5. The restart must not interrupt the transfer of a snapshot.
         6. The cluster must be able to do without the member, if it is a voter that may be in use.
         """
-        if loss := next((each for each in self.verdict.problems if each.check is DATA_LOST), None):
+        if loss := next((each for each in self.all_problems if each.check is DATA_LOST), None):
             yield f"{loss.summary} {loss.step}"
             return
         if self.state.history.loss:
@@ -209,13 +210,22 @@ class _Restart(RestartQuestion):
             yield JUST_WOKEN
         if state.was_removed:
             yield REMOVED
-        if verdict.alone and not verdict.reports.is_down(self.peer):
+        is_alone = verdict.alone or not verdict.reports.credible
+        if is_alone and not verdict.reports.is_down(self.peer):
             why = "is in another cluster than most voters" if state.identities.is_outsider else ALONE
             yield f"This node {why}. Ask the sidecar of another node."
         if any(BY_NAME[name].restart is not Restart.ANY for name in self.health.errors):
             yield "A health check has failed with an internal error. Ask the sidecar of another node."
+        if state.knows_members and self._is_verdict_outdated():
+            yield "The sidecar has not checked the cluster in the last seconds. Ask again in a few seconds."
         if self.first is None and first_with(Restart.FIRST, verdict.pending) is not None:
             yield "The leader may be stalled. Ask again in a few seconds."
+
+    def _is_verdict_outdated(self) -> bool:
+        """Return whether the verdict lacks a fresh observation of this sidecar, as in its first second."""
+        writer = self.verdict.writer
+        is_old = self.now - writer.observed(writer.second.now) > FRESH
+        return is_old or writer.own not in writer.second.moment.witnesses.seen
 
     def _others_come_first(self) -> Iterator[str]:
         """Yield the other members that must restart before ``peer``.

@@ -42,8 +42,11 @@ _FIND_CAUSE: Final = "Find the cause first: run raft-exporter doctor."
 
 def _can_unseal(asked: RestartQuestion) -> Iterator[str]:
     """Prove that auto-unseal works, if the server has it. Otherwise, the server may stay sealed."""
-    problems = (*asked.verdict.problems, *asked.verdict.pending)
-    lacks_leaders_report = LEADERS_REPORT in asked.health.missing_sources(asked.verdict)
+    # The failure counts at once, and even if its check is turned off.
+    writer = asked.verdict.writer
+    seen = (each for each in writer.second.problems if each.check is SEAL_FAILING and writer.knows(each))
+    problems = (*asked.verdict.problems, *map(writer.worded, seen))
+    lacks_leaders_report = not LEADERS_REPORT.is_met(asked.verdict.inputs)
     if failing := next((problem for problem in problems if problem.check is SEAL_FAILING), None):
         yield (
             f"{failing.summary} A server that restarts can't unseal. Restore access to the "
@@ -59,11 +62,12 @@ def _can_unseal(asked: RestartQuestion) -> Iterator[str]:
 def _can_come_back(asked: RestartQuestion) -> Iterator[str]:
     """Prove that the server's own sidecar sees nothing that would keep it from returning.
 
-    The sign counts at once, before its ticket is due. The ticket still counts if that sidecar has stopped.
+    The sign counts at once, before its ticket is due. If that sidecar has stopped, its last report and its
+    ticket still count.
     """
     if asked.is_any_repair:
         return
-    received = asked.verdict.reports.recent.get(asked.peer)
+    received = asked.verdict.reports.latest.get(asked.peer)
     signs, disabled = (received.assessment.signs, received.assessment.disabled) if received else ((), ())
     tickets = [each for each in asked.verdict.problems if each.peer == asked.peer]
     for sign, check, cause in _CANT_COME_BACK:
@@ -168,7 +172,7 @@ def _may_stop_leading(asked: RestartQuestion) -> Iterator[str]:
 
 def _can_reconnect(asked: RestartQuestion) -> Iterator[str]:
     """Prove that no certificate is invalid. Only the connections that are already open work with one."""
-    for problem in asked.verdict.problems:
+    for problem in asked.all_problems:
         if problem.cause in of_failure(Failure.INVALID_CERTIFICATE):
             yield f"{problem.summary} A server that restarts can't reconnect. {problem.step}"
             return
@@ -188,9 +192,8 @@ def _no_problem_forbids(asked: RestartQuestion) -> Iterator[str]:
     """
     if asked.verdict.voters[asked.peer].absence:
         return
-    problems = (
-        each for each in asked.verdict.problems if each.peer != asked.peer and each.check is not SEAL_FAILING
-    )
+    binding = (*asked.verdict.problems, *(each for each in asked.disabled if each.check.meaning.about_voters))
+    problems = (each for each in binding if each.peer != asked.peer and each.check is not SEAL_FAILING)
     work, obstacle, is_hesitating, _ = asked.verdict.moment.writes
     has_just_failed = last_outage(asked.verdict.past).calm < _CALM
     if forbidding := next(filter(_forbids_other_restarts, problems), None):

@@ -15,7 +15,7 @@ from raft_exporter.health.checks.volume import CAUSES, without_volume
 from raft_exporter.health.moment.writes import Obstacle
 from raft_exporter.health.pipeline import HealthChecks
 from raft_exporter.health.problems.problem import Problem
-from raft_exporter.health.verdict.standing import Standing
+from raft_exporter.health.verdict.standing import Absence, Standing
 from raft_exporter.health.verdict.verdict import Verdict
 
 _FAILED: Final = {Sight.DOWN, Sight.GONE, Sight.FROZEN, Sight.STALLED}
@@ -43,6 +43,21 @@ class RestartQuestion:
         """The ids of the voters other than ``peer``."""
         return [member.server.id for member in self.state.members.voters if member.server.id != self.peer]
 
+    @cached_property
+    def disabled(self) -> list[Problem]:
+        """The problems that the verdict leaves out, because their checks are turned off.
+
+        Turning a check off accepts its problem. But that can't make up for a missing voter, or for lost data.
+        """
+        writer = self.verdict.writer
+        hidden = (each for each in writer.second.problems if each.is_disabled and each.confirmed_in <= 0)
+        return [writer.worded(each) for each in hidden if writer.knows(each)]
+
+    @property
+    def all_problems(self) -> list[Problem]:
+        """The problems of the verdict, and those whose checks are turned off."""
+        return [*self.verdict.problems, *self.disabled]
+
     @property
     def first(self) -> Problem | None:
         """The problem of a leader that must restart before all other members."""
@@ -55,10 +70,14 @@ class RestartQuestion:
 
     @property
     def is_repair(self) -> bool:
-        """Whether the restart is meant to repair ``peer``: it is lost, or is a leader that blocks writes."""
+        """Whether the restart is meant to repair ``peer``: it is lost, or is a leader that blocks writes.
+
+        A server that is only cut off from the leader works again as soon as its link does.
+        """
         voter = self.verdict.voters.get(self.peer)
         is_lost = voter is not None and voter.standing is Standing.LOST
-        return self.is_first or (is_lost and not self.only_looks_dead)
+        is_cut_off = voter is not None and voter.absence is Absence.NOT_FOLLOWING
+        return self.is_first or (is_lost and not is_cut_off and not self.only_looks_dead)
 
     @property
     def lacks_volume(self) -> bool:
@@ -80,8 +99,7 @@ class RestartQuestion:
         The sign counts at once, before its ticket is due. If a sidecar has stopped, its last report and its
         ticket still count.
         """
-        recent = self.verdict.reports.recent
-        reports = without_volume({**self.state.reports.latest(), **recent}.values())
+        recent, reports = self.verdict.reports.recent, without_volume(self.verdict.reports.latest.values())
         tickets = (each for each in self.verdict.problems if each.cause in CAUSES)
         return {
             *(peer for peer, each in reports.items() if ADDRESS_CHANGED.name not in each.assessment.disabled),
@@ -121,7 +139,7 @@ class RestartQuestion:
         claims = {node for node, view in views.items() if view.sight in _FAILED or view.entries in _BEHIND}
         if self.peer in views and self.peer not in claims:
             return False
-        proofs = {node for node in claims if witnesses.seen[node].leader in {None, "", self.peer, *claims}}
+        proofs = {node for node in claims if witnesses.seen[node].leader in {None, "", *claims}}
         return len(set(witnesses.voters) - proofs) < majority(len(witnesses.voters))
 
 

@@ -153,9 +153,8 @@ def _named_by_page(asked: RestartQuestion) -> dict[str, _Doubt]:
 
     A voter that was only down, and has returned, keeps its short wait.
     """
-    pages = (
-        each.opened for each in asked.verdict.writer.second.alerts if each.opened.gravity >= Gravity.AT_RISK
-    )
+    alerts = (each for each in asked.verdict.writer.second.alerts if each.opened.gravity >= Gravity.AT_RISK)
+    pages = (page for each in alerts for page in (each.opened, each.latest))
     named = {peer for page in pages for peer in (page.peer, *page.missing)}.intersection(asked.others)
     last_gaps = {peer: gaps_of(asked.verdict.past, peer, [asked.peer, *asked.others])[-1:] for peer in named}
     return {
@@ -175,13 +174,16 @@ def _present_doubt(asked: RestartQuestion, other: str) -> str:
         return _CANT_CONNECT
     if voters[other].standing is not Standing.COUNTS and voters[other] != UNKNOWN_LOG:
         return voters[other].why
+    unreported = (each for each in asked.disabled if each.check.meaning.lowers_tolerance)
+    if any(each.peer == other and each.blames_member for each in unreported):
+        return "has a problem whose check is turned off"
     if evidence.unanswered or evidence.refusals:
         return "has not answered the last probe"
     if _has_odd_certificate(asked, other):
         return "has a certificate on its Raft port that the probes do not trust"
     if evidence.portless and member.has_silent_sidecar:
         return "has no port to probe, and its sidecar does not answer"
-    remaining = asked.verdict.reports.cannot_connect(other) - {asked.peer, *at_fault}
+    remaining = asked.verdict.reports.cannot_reach(other) - {asked.peer, *at_fault}
     cut_off = {voter for voter in remaining if voters[voter].takes_part}
     return f"is unreachable from {asked.state.names_of(cut_off)}" if cut_off else ""
 

@@ -1,4 +1,4 @@
-"""What each member's own sidecar has lately reported. The restart advice needs more detail than the log has."""
+"""What each member's own sidecar has lately reported. The restart advice needs more detail than the log."""
 
 from raft_exporter.cluster.evidence import Report, Sign
 from raft_exporter.cluster.reports import ReceivedReport
@@ -7,7 +7,10 @@ from raft_exporter.health.observing.voter_input import unlisted_members
 
 
 class RecentReports:
-    """The reports at the time ``now``, including this sidecar's ``own``. A node outside the cluster has no others."""
+    """The reports at the time ``now``, including this sidecar's ``own``.
+
+    If this node was removed or is in another cluster, the other sidecars' reports do not count.
+    """
 
     def __init__(self, state: ClusterState, own: Report, now: float) -> None:
         self._state, self._now, limits = state, now, state.thresholds
@@ -16,6 +19,8 @@ class RecentReports:
         self.recent = {peer: each for peer, each in others.items() if now - each.at < limits.gone_after}
         """The reports that are younger than ``gone_after``."""
         self.recent[own.reporter] = ReceivedReport.of(own, limits, now)
+        self.latest = others | self.recent
+        """The last report of each sidecar, even if that sidecar has stopped."""
         self._fresh = {
             peer: each for peer, each in self.recent.items() if now - each.at < limits.suspect_after
         }
@@ -51,12 +56,14 @@ class RecentReports:
         is_unlisted = peer in unlisted_members(state, now)
         return self.process_runs(peer) is False or state.is_sealed(peer, now) or has_no_data or is_unlisted
 
-    def cannot_connect(self, peer: str) -> set[str]:
-        """Return the other voters whose sidecars can't connect to a member."""
-        voters = (each.server.id for each in self._state.members.voters)
-        contacts = {each: self.credible[each].members.get(peer) for each in voters if each in self.credible}
-        return {each for each, contact in contacts.items() if contact and contact.unconnected is not None} - {
-            peer
+    def cannot_reach(self, peer: str) -> set[str]:
+        """Return the other voters whose sidecars can't connect to a member, or get no answer from it."""
+        others = {each.server.id for each in self._state.members.voters} - {peer}
+        contacts = {each: self.credible[each].members.get(peer) for each in others & self.credible.keys()}
+        return {
+            each
+            for each, contact in contacts.items()
+            if contact and (contact.unconnected is not None or contact.unanswered)
         }
 
     def cannot_forward(self, peer: str) -> bool:

@@ -2,7 +2,7 @@
 
 A member's state says whether it answers. Its standing also considers its log, its disk and its contact with
 the leader. A voter counts if it can confirm a write now, and is lost only if there is evidence that it can't.
-The faults come from the log. What this sidecar sees by itself can only add a doubt.
+A fault needs most sidecars, but the doubt of one sidecar is enough to put a voter at risk.
 """
 
 from collections.abc import Collection
@@ -12,9 +12,10 @@ from typing import Final
 from msgspec import Struct
 from msgspec.structs import replace
 
-from raft_exporter.cluster.observation import Sight
+from raft_exporter.cluster.observation import Crashes, Entries, SeenMember, Sight
 from raft_exporter.cluster.states import Reason, State
 from raft_exporter.health.checks.check import CheckInput
+from raft_exporter.health.checks.members import log_stalled_since
 from raft_exporter.health.history.log_lag import CAUGHT_UP, has_recent_log
 from raft_exporter.health.moment.faults import Kind
 from raft_exporter.health.moment.moment import ClusterMoment
@@ -107,6 +108,7 @@ def voters_of(moment: ClusterMoment, inputs: CheckInput, unverified: Collection[
 
 
 def _missing(peer: str, moment: ClusterMoment, inputs: CheckInput) -> Voter | None:
+    """Return the standing of a voter that has a fault. None if it has none."""
     member, fault = inputs.state.members[peer], moment.faults.get(peer)
     if member.removed and inputs.state.members.successor(peer):
         return Voter(Standing.LOST, "has a replacement that is not a voter yet", Absence.CATCHING_UP)
@@ -116,41 +118,59 @@ def _missing(peer: str, moment: ClusterMoment, inputs: CheckInput) -> Voter | No
         return UNLISTED
     if peer in inputs.voter_input.sealed:
         return replace(_OFFLINE, why="is sealed")
-    if fault is None:
-        return None
-    voter = _OF_FAULT[fault.kind]
     if member.detected.reason is Reason.INSTALLING_SNAPSHOT:
         return Voter(Standing.LOST, "is installing a snapshot", Absence.CATCHING_UP)
-    is_lost = fault.is_lost or moment.sights[peer] is Sight.STALLED
-    return (
-        replace(voter, standing=Standing.LOST)
-        if is_lost or (fault.kind is Kind.RECOVERING and not moment.leader)
-        else voter
-    )
+    # During the restore of a snapshot, the main loop is silent. During its transfer, the log stands still.
+    if peer in inputs.trends.log.returning and member.detected.reason is Reason.MAIN_LOOP_SILENT:
+        return replace(_OF_FAULT[Kind.CATCHING_UP], standing=Standing.LOST)
+    if fault is None:
+        return None
+    stands_still = moment.sights[peer] is Sight.STALLED or log_stalled_since(inputs, member) is not None
+    needs_snapshot = fault.kind is Kind.CATCHING_UP and stands_still
+    awaits_leader = fault.kind is Kind.RECOVERING and not moment.leader
+    voter = _OF_FAULT[fault.kind]
+    is_lost = fault.is_lost or needs_snapshot or awaits_leader
+    return replace(voter, standing=Standing.LOST) if is_lost else voter
 
 
 def _doubt(peer: str, moment: ClusterMoment, inputs: CheckInput, unverified: Collection[str]) -> Voter:
     """Return whether a voter without a fault counts for the tolerance, is at risk, or is unknown."""
-    member, sight = inputs.state.members[peer], moment.sights.get(peer, Sight.UNKNOWN)
+    state, sight = inputs.state, moment.sights.get(peer, Sight.UNKNOWN)
+    member = state.members[peer]
     if sight is Sight.UNKNOWN:
         return Voter(Standing.UNKNOWN, "is in an unknown state")
-    if sight is Sight.SUSPECT or member.detected.state is State.SUSPECT:
-        return Voter(Standing.AT_RISK, "is suspect")
     if peer in moment.links.suspects:
         return _FAILED_LINK
-    behind = inputs.trends.log.behind.get(peer) or 0.0
+    # If the link from this node fails, its diagnosis decides which end is at fault.
+    seen = State.UNKNOWN if (state.node.id, peer) in moment.links.failed else member.detected.state
+    if sight is Sight.SUSPECT or seen is State.SUSPECT:
+        return Voter(Standing.AT_RISK, "is suspect")
+    behind, doubting = inputs.trends.log.behind.get(peer) or 0.0, _doubting(peer, moment)
     doubts = (
-        (
-            member.detected.state in {State.OFFLINE, State.STALLED} and not moment.links.failed,
-            "works, but this node can't connect to it",
-        ),
-        (
-            member.detected.state is State.ASYMMETRIC and not moment.links.failed,
-            "is reachable from only some nodes",
-        ),
+        (seen in {State.OFFLINE, State.STALLED}, "works, but this node can't connect to it"),
+        (seen is State.ASYMMETRIC, "is reachable from only some nodes"),
         (peer in unverified, "has an open problem"),
         (behind > CAUGHT_UP, f"is {behind:.0f} s behind the leader"),
+        (doubting, f"is not healthy, according to the sidecar on {state.names_of(doubting)}"),
     )
     if why := next((text for applies, text in doubts if applies), ""):
         return Voter(Standing.AT_RISK, why, takes_part=True)
     return _COUNTS if has_recent_log(member, inputs.now) else UNKNOWN_LOG
+
+
+def _doubting(peer: str, moment: ClusterMoment) -> list[str]:
+    """Return the working voters whose sidecars see a fault of a member, other than a failed link."""
+    lost = {node for node, fault in moment.faults.items() if fault.is_lost}
+    return [
+        node
+        for node, view in moment.witnesses.views_of(peer).items()
+        if node in moment.witnesses.voters and node not in lost
+        if not _looks_well(view) and (node, peer) not in moment.links.failed
+    ]
+
+
+def _looks_well(view: SeenMember) -> bool:
+    """Return whether a view has nothing against a member. An isolated sidecar can't judge it."""
+    answers = view.sight in {Sight.WELL, Sight.UNKNOWN, Sight.UNREACHABLE}
+    keeps_up = view.entries in {Entries.KEEPS_UP, Entries.UNKNOWN}
+    return answers and keeps_up and view.crashes is not Crashes.OFTEN

@@ -11,7 +11,6 @@ from tests.cluster.story import (
     N1,
     N2,
     N3,
-    N4,
     Story,
     leading,
     names_all,
@@ -42,13 +41,17 @@ def advice(story, peer):
     return restart_advice(story.table, story.health, peer, story.now)
 
 
-@pytest.mark.parametrize("servers", [(N1, N2, N3), (N1, N2, N3, N4), FIVE])
-def test_each_member_of_a_healthy_cluster_can_be_restarted(servers):
-    story = story_of(*servers)
-    for server in servers:
-        assert advice(story, server.id).reasons == ()
-        assert advice(story, server.id).safe
-        assert advice(story, server.id).leader == (server is N1)
+@pytest.mark.parametrize("size", [3, 4, 5])
+def test_each_member_of_a_healthy_cluster_can_be_restarted(size):
+    sidecars = Sidecars(size)
+    for peer in sidecars.stories:
+        found = sidecars.advice("n1", peer)
+        assert (found.safe, found.reasons, found.leader) == (True, (), peer == "n1")
+
+
+def test_a_sidecar_needs_the_observations_of_another_one_for_the_restart_of_its_own_node():
+    (reason,) = advice(story_of(N1, N2, N3), "n1").reasons
+    assert reason.startswith("The sidecar can't tell whether n2 and n3 reach each other")
 
 
 @pytest.mark.parametrize("servers", [(N1,), (N1, N2)])
@@ -144,10 +147,9 @@ def test_without_a_source_for_the_leader_the_longest_log_counts(story):
             probe("n2", last_log_index=index),
             probe("n3", last_log_index=max(behind, 0)),
         )
-        story.take(reaches("n2", "n1", "n3"))
         if second == 70:
-            assert advice(story, "n1").safe
-    assert "n3 is 8 s behind" in advice(story, "n1").reasons[0]
+            assert advice(story, "n2").safe
+    assert "n3 is 8 s behind" in advice(story, "n2").reasons[0]
 
 
 def test_the_time_to_catch_up_without_a_snapshot_depends_on_the_writes():

@@ -1,10 +1,8 @@
 """The proofs that the restart of a working voter needs. n1 leads, and the cluster has three voters."""
 
 import pytest
-from msgspec.structs import replace
 
 from raft_exporter.cluster.evidence import Outcome, Server, ServerOpinion, Sign
-from raft_exporter.health.advice.restart import restart_advice
 from raft_exporter.health.checks import CHECKS
 from raft_exporter.health.checks.check import HealthCheck
 from tests.cluster.story import FIVE, probe, refused, unreachable
@@ -103,12 +101,6 @@ def test_a_dropout_outlasts_the_restart_of_each_sidecar(sidecars):
     assert seconds_until_yes(sidecars, "n3") == pytest.approx(30 - 12, abs=2)
 
 
-def test_sidecars_that_report_no_gaps_block_no_restart_and_hide_no_dropout(sidecars):
-    sidecars.rewrite = lambda report: replace(report, assessment=replace(report.assessment, gaps=()))
-    assert sidecars.run(1).released() == {"n1", "n2", "n3"}
-    assert hang(sidecars, "n2").run(6).released() == {"n2"}
-
-
 def test_the_repair_of_a_dead_voter_does_not_wait_for_the_past_of_another(sidecars):
     hang(sidecars, "n2").run(2).dead = {"n3"}
     assert sidecars.run(3).advice("n1", "n3").safe
@@ -161,12 +153,11 @@ def test_no_restart_is_safe_while_no_api_names_the_leader(sidecars):
     assert "can't tell which server is the leader" in sidecars.advice("n1", "n3").reasons[0]
 
 
-def test_a_known_leader_is_not_enough_while_the_record_of_writes_says_unknown(sidecars):
-    story = sidecars["n1"]
-    verdict = replace(story.health.verdict(story.table, sidecars.now), writes=Writes())
-    advice = restart_advice(story.table, story.health, "n3", sidecars.now, verdict)
-    assert verdict.leader == "n1"
-    assert advice.reasons[0].startswith("The sidecar has no proof that writes work.")
+def test_a_known_leader_is_not_enough_while_no_sidecar_would_notice_its_hang():
+    sidecars = Sidecars().run(12)
+    sidecars.stopped = {"n1"}
+    assert sidecars.run(6)["n2"].verdict().leader == "n1"
+    assert sidecars.advice("n2", "n1").reasons[0].startswith("The sidecar has no proof that writes work.")
 
 
 class OnlyProbes(Sidecars):

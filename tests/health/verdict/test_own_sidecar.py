@@ -326,10 +326,7 @@ BLIND = NodeStatus(Role.FOLLOWER, leader_id="n2"), closed("n1"), closed("n2"), *
 )
 def test_a_server_that_may_be_behind_gets_no_advice_to_replace_its_token(positions, asks_for_token, reboots):
     story, leaders_report = Story(), witness("n2", member_logs=positions)
-    if reboots and not positions:
-        voters = (ReportedVoter("n1", "at_risk", "catching_up"),)
-        leaders_report = replace(leaders_report, assessment=replace(leaders_report.assessment, voters=voters))
-    elif not reboots:
+    if not reboots:
         story.run(20.0, *OTHERS, *N3_WORKS, every=0.5)
         story.run(30.0, refused("n1"), closed("n2"), witness("n2"), *N3_WORKS, every=0.5)
     story.sidecar = REFUSED_TOKEN

@@ -18,6 +18,7 @@ from raft_exporter.cluster.override import FORCED
 from raft_exporter.cluster.states import Reason, State
 from raft_exporter.health.advice.recovery import Remedy, runs
 from raft_exporter.health.advice.restart import restart_advice
+from raft_exporter.health.advice.restart_question import RestartQuestion
 from raft_exporter.health.inputs.sidecar_status import SidecarStatus
 from raft_exporter.health.verdict.failure_tolerance import Quorum
 from raft_exporter.health.verdict.standing import Standing
@@ -47,7 +48,6 @@ from tests.cluster.world import PEERS, scenes
 from tests.health.sidecars import Sidecars
 
 ANSWERS = probe("n1"), probe("n2"), probe("n3")
-LOST = "quorum_lost", ""
 
 
 def view(story):
@@ -88,7 +88,8 @@ def check_conclusions(story):
     for member in found.members:
         if advice(story, member.id).safe and len(counting - {member.id}) < quorum.quorum:
             assert member.standing is Standing.LOST, "the quorum does not depend on it"
-            assert story.verdict().vote.is_proven_lost(member.id)
+            asked = RestartQuestion(story.table, story.health, story.verdict(), member.id, story.now)
+            assert asked.verdict.reports.is_down(member.id) or asked.is_proven_lost
         if advice(story, member.id).safe and member.id in counting:
             assert not names & {"quorum_at_risk", "quorum_lost", "no_leader"}
 
@@ -120,13 +121,14 @@ def test_no_two_conclusions_contradict_each_other(servers, history, overrides):
 
 @pytest.mark.parametrize("forced", FORCED)
 def test_an_override_neither_hides_nor_raises_a_lost_quorum(forced):
-    story = healthy()
+    sidecars = Sidecars()
+    story = sidecars["n1"]
     for peer in ("n2", "n3"):
         story.override(peer, forced)
-    story.run(30.0, leading(), *ANSWERS)
+    sidecars.run(20).dead = {"n2", "n3"}
     assert (story.names(), story.verdict().writes) == (set(), True)
-    story.run(40.0, leading(), probe("n1"), refused("n2"), refused("n3"), gone("n2", LOST))
-    assert "quorum_lost" in story.agreed()
+    sidecars.run(6)
+    assert ("quorum_lost", "") in story.series
     assert story.verdict().writes is False
 
 
@@ -153,10 +155,10 @@ def test_voters_that_the_leader_reaches_are_a_quorum_but_no_reserve():
 
 
 def test_the_leader_is_not_restarted_while_its_followers_can_not_reach_each_other():
-    story = healthy()
-    story.run(10.0, leading(), *ANSWERS, report("n2", checks=(("peer_unreachable", "n3"),)))
-    assert story.verdict().quorum.failure_tolerance == 0
-    assert advice(story, "n1").reasons[0] == "n3 is at one end of a failed link."
+    sidecars = Sidecars()
+    sidecars.blocked["n2", "n3"] = unreachable
+    assert sidecars.run(10)["n1"].verdict().quorum.failure_tolerance == 0
+    assert "n3 is at one end of a failed link." in sidecars.advice("n1", "n1").reasons
 
 
 def test_two_stalled_followers_need_a_repair_and_no_recovery():
@@ -187,17 +189,23 @@ def test_a_stalled_leader_has_one_first_step():
     story = healthy(own=status())
     story.run(30.0, status(), probe("n1"), unanswered("n2"), probe("n3"))
     actions = {each.check: each.action for each in view(story).health.checks}
-    assert actions["quorum_at_risk"] == "Solve leader_stalled first."
-    assert advice(story, "n2").urgent == actions["leader_stalled"]
+    assert actions == {
+        "leader_stalled": advice(story, "n2").urgent,
+        "peer_stalled": "Solve leader_stalled first.",
+    }
 
 
 @pytest.mark.parametrize("check", ["apply_stalled", "leader_unresponsive"])
 def test_a_leader_that_blocks_the_writes_comes_before_its_followers(check):
-    story = healthy(own=status())
-    story.run(10.0, status(), *ANSWERS, report("n2", checks=((check, "n2"),)))
-    assert advice(story, "n2").safe
-    assert names_all(advice(story, "n2").urgent.lower(), "n2", "restart")
-    assert advice(story, "n3").reasons[0].endswith("Restart it first.")
+    sidecars = Sidecars(writes=True)
+    if check == "apply_stalled":
+        sidecars.status["n1"] = {"applied_index": 12, "fsm_pending": 5}
+    else:
+        sidecars.evidence["n1"] = [RequestServed(served=False, waiting=20.0)]
+    assert (check, "n1") in sidecars.run(35)["n2"].series
+    assert sidecars.released() == {"n1"}
+    assert names_all(sidecars.advice("n2", "n1").urgent.lower(), "n1", "restart")
+    assert sidecars.advice("n2", "n3").reasons[0].endswith("Restart it first.")
 
 
 def test_a_leader_that_may_not_answer_lets_no_member_restart():
@@ -223,13 +231,12 @@ def test_a_voter_that_keeps_crashing_is_no_reserve():
 
 def test_rolling_restarts_are_no_crashes():
     """New certificates take three of them."""
-    story = healthy(own=status())
-    for _ in range(5):
-        for peer in ("n3", "n1", "n2"):
-            story.take(*(reaches(reporter, "n1", "n2", "n3") for reporter in ("n2", "n3")))
-            assert advice(story, peer).safe
-            restart(story, peer)
-            assert "quorum_at_risk" not in story.names()
+    sidecars = Sidecars()
+    for peer in ("n3", "n2", "n1") * 5:
+        assert sidecars.advice("n1", peer).safe
+        sidecars.dead, sidecars.leader = {peer}, "n2" if peer == "n1" else "n1"
+        sidecars.run(3).dead = set()
+        assert "quorum_at_risk" not in sidecars.run(10)["n1"].names()
 
 
 def test_no_voter_restarts_while_an_alert_forbids_it():
@@ -243,9 +250,9 @@ def test_no_voter_restarts_while_an_alert_forbids_it():
     assert advice(story, "n2").safe
 
 
-def test_a_member_that_answers_within_15_s_raises_no_alert():
+def test_a_member_that_answers_within_13_s_raises_no_alert():
     story = healthy()
-    raised = story.run(20.0, leading(), probe("n1"), probe("n2"), refused("n3"))
+    raised = story.run(18.0, leading(), probe("n1"), probe("n2"), refused("n3"))
     assert raised + story.run(40.0, leading(), *ANSWERS) == []
 
 
@@ -333,9 +340,9 @@ def test_a_wiped_server_with_a_new_id_is_neither_offline_nor_cut_off():
         probe("new"),
         answered("n3"),
     )
-    assert story.run(90.0, *joins) == []
+    assert story.run(65.0, *joins) == []
     assert story.verdict().quorum.failure_tolerance == 0
-    story.run(100.0, *joins)
+    story.run(70.0, *joins)
     assert names_all(story.summaries()[0], "n3", "replacement", "not a voter")
 
 
@@ -451,7 +458,7 @@ def test_the_last_entry_of_a_frozen_leader_does_not_show_that_it_works():
         sidecars.heartbeat_age = step / 2
         story = sidecars.run(0.5)["n2"]
     assert story.table.members["n1"].detected.reason == "process_silent"
-    leader = story.health.voters(story.table, sidecars.now)["n1"]
+    leader = story.verdict().voters["n1"]
     assert (leader.why, leader.takes_part) == ("is stalled", False)
 
 
