@@ -132,7 +132,7 @@ def problems(size: Size, *, one_cluster: bool = False) -> table.Panel:
     panel = tables.rows(
         Words(
             "Problems",
-            "Each problem on which the sidecars agree, and each alert that only Prometheus raises. Muted "
+            "Each problem that the sidecars have found, and each alert that only Prometheus raises. Muted "
             "problems and consequences of other problems are not listed.",
             "no sidecar answers",
         ),

@@ -1,6 +1,6 @@
 """PromQL expressions that several panels share.
 
-The sidecars agree on a verdict, and the queries only select it. No query may
+The sidecars export a verdict, and the queries only select it. No query may
 have more than 1,500 characters, which is room for about eight selectors.
 """
 

@@ -144,7 +144,7 @@ def _section(name: str, cls: type[Struct]) -> str:
         head[2] += f" Used by {', '.join(f'`{path}`' for path in _places(cls))}."
     if cls is Policy:
         head[2] = (
-            "The thresholds of [the failure detector](development/architecture.md#how-a-state-is-detected).\n"
+            "The thresholds of [the failure detector](development/failure-detector.md).\n"
             "[Measurements](development/measurements.md#mistakes) has the results with the defaults."
         )
     columns = ["| key | description | value |", "|---|---|---|"]

@@ -1,4 +1,4 @@
-"""Writes the table of rules into docs/development/architecture.md."""
+"""Writes the table of rules into docs/development/failure-detector.md."""
 
 import re
 from pathlib import Path
@@ -6,7 +6,7 @@ from typing import Final
 
 from raft_exporter.cluster.rules import RULES, Rule
 
-PAGE: Final = Path(__file__).resolve().parents[2] / "docs" / "development" / "architecture.md"
+PAGE: Final = Path(__file__).resolve().parents[2] / "docs" / "development" / "failure-detector.md"
 TABLE: Final = re.compile(r"^\| state \| reason \| condition \|\n(?:\|.*\n)+", re.MULTILINE)
 
 _KEPT: Final = "as before"
