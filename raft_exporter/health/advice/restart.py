@@ -216,16 +216,10 @@ class _Restart(RestartQuestion):
             yield f"This node {why}. Ask the sidecar of another node."
         if any(BY_NAME[name].restart is not Restart.ANY for name in self.health.errors):
             yield "A health check has failed with an internal error. Ask the sidecar of another node."
-        if state.knows_members and self._is_verdict_outdated():
+        if state.knows_members and self.now - verdict.writer.observed(verdict.past.now) > FRESH:
             yield "The sidecar has not checked the cluster in the last seconds. Ask again in a few seconds."
         if self.first is None and first_with(Restart.FIRST, verdict.pending) is not None:
             yield "The leader may be stalled. Ask again in a few seconds."
-
-    def _is_verdict_outdated(self) -> bool:
-        """Return whether the verdict lacks a fresh observation of this sidecar, as in its first second."""
-        writer = self.verdict.writer
-        is_old = self.now - writer.observed(writer.second.now) > FRESH
-        return is_old or writer.own not in writer.second.moment.witnesses.seen
 
     def _others_come_first(self) -> Iterator[str]:
         """Yield the other members that must restart before ``peer``.

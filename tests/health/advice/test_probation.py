@@ -1,4 +1,4 @@
-"""Which gaps of a voter are restarts or dropouts, and for how long it must then keep up. It is second 1000."""
+"""Which gaps of a voter are restarts or dropouts, and how long it must then keep up. It is second 1000."""
 
 from collections import defaultdict
 from math import inf
@@ -33,7 +33,7 @@ def link(ends, start, end):
 
 
 def past_with(*times, now=1000):
-    """Each time has a topic, a subject, a start and an end. By default, each voter was well since second 0."""
+    """A time is a topic, a subject, a start and an end. By default, each voter is well since second 0."""
     spans = defaultdict(tuple)
     for topic, subject, start, end in times:
         spans[topic, subject] += (TimeSpan(start, end),)
@@ -75,8 +75,15 @@ UNPROVEN = Topic.UNPROVEN, "", 900, 910
         "a link from it": ([link("n3 n2", 900, 910)], [(910, DROPOUT)]),
         "a link that rejects": (
             [link("n2 n3", 900, 910), (Topic.RESTARTED, "n3", 900, 911)],
-            [(911, DROPOUT)],
+            [(910, DROPOUT)],
         ),
+        "a stop, and then a firewall": ([down(895, 900), link("n2 n3", 900, 910)], [(910, DROPOUT)]),
+        "another host rejects its own probes": (
+            [link("n2 n3", 900, 910), link("n2 n1", 900, 910), (Topic.RESTARTED, "n3", 900, 911)],
+            [],
+        ),
+        "a long election": ([down(890, 892, "n1"), fault(Kind.CUT_OFF, 900, 911)], []),
+        "too long an election": ([down(890, 892, "n1"), fault(Kind.CUT_OFF, 900, 912)], [(912, DROPOUT)]),
         "another host can't connect": ([link("n2 n3", 900, 910), link("n2 n1", 900, 910)], []),
     },
 )

@@ -4,12 +4,16 @@ A judgement can be wrong. So such a step either leaves the decision to a command
 operator, or it needs first-hand evidence. A new step with one of these words must be added here.
 """
 
+import pkgutil
 import re
+from importlib import import_module
 
 import pytest
 
+from raft_exporter import health
 from raft_exporter.health.advice.recovery import Remedy
 from raft_exporter.health.checks import CHECKS
+from raft_exporter.health.checks.check import Cause
 from raft_exporter.views.recovery import advice
 from tests.health.sidecars import Sidecars
 
@@ -63,12 +67,21 @@ STEPS = {
 }
 
 
-def risky_steps():
+def causes():
+    """Yield the causes of the checks, and those that only a text names."""
     for check in CHECKS:
-        named = [(check.name, check.step), ("abandoned", check.abandoned_step)]
-        for name, step in (*named, *((each.name, each.step) for each in check.causes)):
-            if RISKY.search(WARNINGS.sub("", step)):
-                yield name, step
+        yield from check.causes
+    for found in pkgutil.walk_packages(health.__path__, f"{health.__name__}."):
+        yield from (each for each in vars(import_module(found.name)).values() if isinstance(each, Cause))
+
+
+def risky_steps():
+    of_checks = (
+        step for each in CHECKS for step in ((each.name, each.step), ("abandoned", each.abandoned_step))
+    )
+    for name, step in (*of_checks, *((each.name, each.step) for each in causes())):
+        if RISKY.search(WARNINGS.sub("", step)):
+            yield name, step
 
 
 def test_each_risky_step_is_listed():

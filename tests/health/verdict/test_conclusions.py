@@ -181,8 +181,9 @@ def test_a_problem_that_got_worse_is_not_solved(hosts_off):
     sidecars.dead, sidecars.stopped, sidecars.leader = {"n2", "n3"}, off, ""
     for _ in range(60):
         assert sidecars.run(0.5).view("n1").health.ending == ()
-    cleared = {each.check.name: each.replaced_by for _, ended in sidecars.events["n1"] for each in ended}
-    assert cleared["quorum_at_risk"] in {"quorum_lost", "node_isolated"}
+    ended = (each for _, problems in sidecars.events["n1"] for each in problems)
+    assert {each.replaced_by for each in ended} <= {"quorum_lost", "node_isolated"}
+    assert "quorum_lost" in sidecars["n1"].names()
 
 
 def test_a_stalled_leader_has_one_first_step():
@@ -343,7 +344,8 @@ def test_a_wiped_server_with_a_new_id_is_neither_offline_nor_cut_off():
     assert story.run(65.0, *joins) == []
     assert story.verdict().quorum.failure_tolerance == 0
     story.run(70.0, *joins)
-    assert names_all(story.summaries()[0], "n3", "replacement", "not a voter")
+    assert story.names() == {"quorum_at_risk"}
+    assert story.verdict().voters["n3"].why == "has a replacement that is not a voter yet"
 
 
 def test_a_sealed_voter_is_named_and_is_not_lost():

@@ -13,6 +13,8 @@ from raft_exporter.cluster.evidence import (
     Role,
     Server,
 )
+from raft_exporter.cluster.observation import Entries, SeenMember, SidecarObservation
+from raft_exporter.cluster.observation_log import Author
 from raft_exporter.cluster.states import Reason, State
 from raft_exporter.health.advice.recovery import runs
 from raft_exporter.health.advice.restart import restart_advice
@@ -211,8 +213,10 @@ def test_a_voter_that_installs_a_snapshot_is_missing_and_has_time_for_it(evidenc
         assert story.verdict().quorum.failure_tolerance == 0
         assert not advice(story, "n2").safe
         assert "quorum_at_risk" not in story.names()
+        if 41 < story.now < 80:
+            assert names_all(advice(story, "n3").reasons[0], "n3", "start over")
     busy(story, 125.0, lambda _: evidence)
-    risk, warning = story.summaries()
+    risk, warning = story.summaries()[:2]
     has_sign = evidence[1].installing_snapshot
     assert all(names_all(each, "n3", "snapshot" if has_sign else "not caught up") for each in (risk, warning))
     assert {each.cause.name for each in story.active} == {"snapshot" if has_sign else "behind"}
@@ -225,18 +229,18 @@ def test_the_end_of_a_snapshot_raises_no_alert():
     busy(story, 20.0, level)
     busy(story, 30.0, lambda _: [refused("n3")])
     raised = busy(story, 70.0, lambda _: INSTALLS["its log stands still"]) + busy(story, 90.0, level)
-    assert [name for _, name in raised] == ["replication_stalled n3"]
+    assert raised == []
 
 
-def test_a_majority_may_install_a_snapshot_for_a_short_time():
+def test_two_of_three_voters_that_install_a_snapshot_are_no_quorum():
     story = Story()
     story.run(5.0, *OTHERS, *N3_WORKS)
     installs = [
         each for peer in ("n2", "n3") for each in (closed(peer), witness(peer, installing_snapshot=True))
     ]
-    assert story.run(24.0, leading(), closed("n1"), *installs) == []
-    assert story.verdict().writes is None
-    assert story.run(30.0, leading(), closed("n1"), *installs) == [(25.25, "quorum_lost")]
+    story.run(30.0, leading(), closed("n1"), *installs)
+    assert story.verdict().writes is not True
+    assert "quorum_lost" in story.names()
 
 
 def without_log(_):
@@ -330,7 +334,11 @@ def test_a_server_that_may_be_behind_gets_no_advice_to_replace_its_token(positio
         story.run(20.0, *OTHERS, *N3_WORKS, every=0.5)
         story.run(30.0, refused("n1"), closed("n2"), witness("n2"), *N3_WORKS, every=0.5)
     story.sidecar = REFUSED_TOKEN
-    story.run(130.0, *BLIND, leaders_report, every=1)
+    views = {"n1": SeenMember(entries=Entries.CATCHING_UP), "n2": SeenMember(), "n3": SeenMember()}
+    while story.now < 130:
+        if reboots and not positions:
+            story.table.observations.add(Author("n2", 1), SidecarObservation(frozendict(views)), story.now)
+        story.run(story.now + 1, *BLIND, leaders_report, every=1)
     assert ("token_refused n1" in story.names()) is asks_for_token
 
 

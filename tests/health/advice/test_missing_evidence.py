@@ -1,0 +1,57 @@
+"""Neither old evidence, a silent sidecar nor a check that is turned off turns a no into a yes."""
+
+from raft_exporter.cluster.evidence import ServerOpinion, Sign
+from raft_exporter.health.advice.restart import restart_advice
+from tests.cluster.story import refused, unanswered, unreachable
+from tests.health.sidecars import Sidecars
+
+OUTDATED = "The sidecar has not checked the cluster in the last seconds. Ask again in a few seconds."
+
+
+def test_an_old_verdict_allows_no_restart():
+    sidecars = Sidecars(non_voters=1)
+    story = sidecars["n1"]
+    assert sidecars.advice("n1", "n4").safe
+    assert restart_advice(story.table, story.health, "n4", sidecars.now + 5).reasons == (OUTDATED,)
+
+
+def test_the_doubt_of_one_sidecar_is_enough():
+    sidecars = Sidecars()
+    sidecars.blocked["n2", "n3"] = unanswered
+    for _ in range(8):
+        reasons = sidecars.run(3).advice("n1", "n1").reasons
+        assert reasons[0] in {
+            "n3 is not healthy, according to the sidecar on n2.",
+            "n3 is unreachable from n2.",
+        }
+
+
+def test_a_leader_that_its_followers_still_name_is_not_out_of_action():
+    sidecars = Sidecars().never_heard(stopped={"n1"})
+    sidecars.block("n1", refused, ways=["in"])
+    sidecars.run(10).not_following = {"n3"}
+    for _ in range(10):
+        assert not sidecars.run(1).advice("n2", "n1").safe
+
+
+def test_a_host_that_was_cut_off_has_dropped_out():
+    sidecars = Sidecars(writes=True).run(6)
+    sidecars.block("n3", unreachable, reports=True)
+    sidecars.run(12).blocked, sidecars.deaf = {}, set()
+    reasons = sidecars.run(15).advice("n1", "n2").reasons
+    assert reasons[0] == "n3 has dropped out recently, and must first keep up for 30 s."
+
+
+def test_the_restart_of_a_voter_that_is_only_cut_off_is_no_repair():
+    sidecars = Sidecars().configure("n3", api_sign=Sign.REMOVED)
+    sidecars.block("n3", unreachable, ways=["out"])
+    sidecars.not_following = {"n3"}
+    advice = sidecars.run(10).advice("n1", "n3")
+    assert not advice.repair
+    assert advice.reasons[0].startswith("n3 is marked as removed")
+
+
+def test_a_voter_that_has_failed_in_gossip_does_not_count_even_if_its_check_is_turned_off():
+    sidecars = Sidecars().configure(disabled=frozenset({"peer_unreachable"}))
+    sidecars.evidence["n1"] = [ServerOpinion(failed_in_gossip=("n3",))]
+    assert sidecars.run(25).advice("n1", "n2").reasons[0] == "n3 has a problem whose check is turned off."
