@@ -13,7 +13,7 @@ from lab.judges.belief import Heard
 from lab.judges.emergencies import UNKNOWN_FOR
 
 _PROVEN_AFTER: Final = 20.0
-"""Seconds after an outage in which a view may still state it: two probes, their reports, and the vote."""
+"""Seconds after an outage in which a view may still state it: two probes, and their reports."""
 _NOTICED: Final = 10.0
 
 

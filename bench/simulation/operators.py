@@ -109,7 +109,6 @@ class Answers(StateHistory):
         super().__init__()
         self.answers: dict[str, list[Answer]] = defaultdict(list)
         self.exports = Exports()
-        """The second is what the new core exports, if it runs."""
         self.raft, self.committing = raft, raft.committing
         self.ages: list[tuple[str, str, Age]] = []
         """Each age of an outage in an answer: the sidecar, what it states the age of, and the age."""
@@ -192,7 +191,7 @@ def wait_for(
 
 
 def has_secret(seed: int) -> bool:
-    """Return whether the sidecars of a seed share a secret, so that the new core passes observations on."""
+    """Return whether the sidecars of a seed share a secret, so that they pass observations on."""
     return seed % 3 > 0
 
 

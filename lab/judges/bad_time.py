@@ -20,7 +20,7 @@ CALM: Final = 5 * 60.0
 _UNMEASURED: Final = 5.0
 """Seconds of each bad time that can pass before the next write probe is sent."""
 _DELIVERY: Final = 60.0
-"""Seconds for the vote, the rules, and the ``group_wait`` of a ticket."""
+"""Seconds for the reports, the rules, and the ``group_wait`` of a ticket."""
 
 CALLS_BLOCKED: Final = re.compile(r"No writes are possible|[Ww]rites are blocked|Writes work again")
 """The words that state an outage, or its end."""

@@ -18,7 +18,7 @@ TIME_TO_CATCH_UP = 90.0
 UNKNOWN_FOR = 60.0
 """Seconds for which no sidecar may know the state of the cluster without a page."""
 DELIVERY = 30.0
-"""Seconds for the vote, a scrape, the rules and Alertmanager."""
+"""Seconds for the reports, a scrape, the rules and Alertmanager."""
 RESOLUTION = 5.0
 """Seconds by which the writer and the readings of the logs can be late."""
 NO_WRITES = "writes failed"

@@ -175,7 +175,8 @@ class Past(NamedTuple):
             spans[key] = (*spans[key][:-1], TimeSpan(spans[key][-1].start, now))
         for key in true - self.true:
             spans[key] = (*spans.get(key, ()), TimeSpan(now))
-        spans |= {key: (TimeSpan(round(at)),) for key, at in earlier.items()}
+        for key, at in earlier.items():
+            spans[key] = (*(span for span in spans[key] if span.end < at), TimeSpan(round(at)))
         return Past(self.began, now, spans, true)
 
     def start_of(self, key: Condition) -> float:

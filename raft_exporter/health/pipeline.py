@@ -30,6 +30,7 @@ from raft_exporter.health.moment.writes import WORKING, Work
 from raft_exporter.health.observing.cause_signs import own_signs
 from raft_exporter.health.observing.local_faults import LocalResults, run_checks
 from raft_exporter.health.observing.observer import observe
+from raft_exporter.health.observing.starts import known_starts
 from raft_exporter.health.observing.voter_input import VoterInput
 from raft_exporter.health.outages import WriteRecord
 from raft_exporter.health.past import Past
@@ -177,7 +178,7 @@ class HealthChecks:
             hears=log.heard(time) | {own},
             faults=frozenset(self._local.faults),
             cannot_tell=self._local.cannot_tell,
-            began=self.second.past.old_starts,
+            began=(*self.second.past.old_starts, *known_starts(inputs)),
         )
         log.add(self._author, seen, time)
 

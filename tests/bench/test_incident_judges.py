@@ -34,7 +34,7 @@ def test_a_graver_effect_is_news():
 
 
 def test_a_quorum_that_is_lost_after_entries_were_still_committed_is_news():
-    warning = page(20, LOST, summary="Too few voters answer, but entries are still committed.")
+    warning = page(20, LOST, summary="Writes work, but may stop. The quorum is lost.")
     assert list(untold_outages([warning], [(100, 200)])) == [(100, 200)]
     worsened = page(110, LOST)._replace(labels={**warning.labels, "worsened": "true"})
     assert repeated([(100, 200)], warning, worsened) == []

@@ -28,7 +28,7 @@ _UNMEASURED = 5.0
 """Seconds of a burst that can pass before the next write probe is sent."""
 _DELIVERY = 60.0
 _BLIND_PAGE_WITHIN = 105.0
-"""Seconds: a minute without a commit, the vote, and the delivery."""
+"""Seconds: a minute without a commit, the reports, and the delivery."""
 _UNPROVEN_AFTER = 75.0
 """Seconds without a commit after which no sidecar without a token may say that writes work."""
 _UNKNOWN = "RaftWritesUnknown"
