@@ -12,18 +12,12 @@ If the problem returns within this time, the alert has never stopped firing, and
 A longer time would absorb slower relapses, but would delay each resolved notification.
 """
 TICKET_WAIT: Final = 30.0
-"""For how long a ticket waits, because a page about the same fault may follow."""
+"""For how long a ticket about the work of the members waits, because a page about the same fault may follow."""
 NEW_STEP: Final = 45.0
 """For how long another problem must outlast that of an open page, until it pages with its own first step.
 
 A repair passes through other problems. For example, a hung leader is killed, the others elect a new one, and
 the old one starts again.
-"""
-SETTLED: Final = 10.0
-"""For how long a problem waits after the end of its mute, and before it pages again with a graver effect.
-
-A page about a risk also waits this long while an outage is being confirmed. A shorter failure of writes is
-only an election.
 """
 
 # The next three times are what the sidecar assumes about Prometheus. The others follow from them.
@@ -38,7 +32,8 @@ EVALUATION: Final = 5.0
 WAIT_FOR_DETAILS: Final = SLOWEST_SCRAPE
 """For how long a sidecar delays a ticket whose details only another sidecar knows: 60 s.
 
-Alertmanager sends a ticket with its first text. Within this time, Prometheus scrapes the other sidecar.
+Alertmanager sends a ticket with its first text. Within this time, Prometheus scrapes the other sidecar. A
+page waits only for ``USUAL_SCRAPE``.
 """
 SURELY_SCRAPED: Final = SLOWEST_SCRAPE + EVALUATION
 """For how long a suspected outage must last until the sidecar assumes that it has paged: 65 s.

@@ -53,7 +53,7 @@ def test_the_page_about_a_dead_member_also_names_the_name_server():
     sidecars.dead = {"n3"}
     page = problem(sidecars.run(32), "n1", "quorum_at_risk")
     assert (page.cause.name, list(page.members)) == ("refused", ["n3"])
-    assert page.detail == "The name server is failing on n1, n2 and n3, so repair that too."
+    assert page.text.startswith("The name server is failing on n1, n2 and n3, so repair that too.")
 
 
 def test_the_name_server_explains_why_no_election_succeeds():
@@ -65,4 +65,4 @@ def test_the_name_server_explains_why_no_election_succeeds():
 def test_a_host_that_is_cut_off_opens_no_ticket_about_the_name_server():
     sidecars = failing("n3")
     sidecars.block("n3", unreachable, reports=True)
-    assert ("source_down", "n3") not in sidecars.run(35)["n3"].health.findings.firing
+    assert "source_down n3" not in sidecars.run(35)["n3"].names()

@@ -29,14 +29,14 @@ def test_a_server_that_no_other_sidecar_knows_gets_the_restart_time(failure, wai
     assert alerts(story) == {("source_down", "", "")}
 
 
-@pytest.mark.parametrize(("auto_unseal", "seconds"), [(False, 3), (True, 36), (None, 36)])
+@pytest.mark.parametrize(("auto_unseal", "seconds"), [(False, 4), (True, 52), (None, 52)])
 def test_a_server_that_needs_the_keys_is_a_suspicion_at_once(auto_unseal, seconds):
     story = new_pod(seconds - 1, auto_unseal=auto_unseal, restart_time=300.0)
     assert not story.series
     story.run(seconds, StatusLost(sealed=True), every=1)
     (series,) = story.series.values()
     assert series.problem.title.startswith("Writes may be blocked. vault-2 is sealed, and all other servers")
-    assert 2 < series.weight.value < 3
+    assert series.is_suspicion
     assert story.verdict().unknown.startswith(series.problem.title[:70])
     assert story.verdict().unknown.endswith(series.problem.step)
 

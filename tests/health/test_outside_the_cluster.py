@@ -18,7 +18,7 @@ def removed(system):
 
 
 def ticket(story):
-    return worded(story.health.findings.firing["node_removed", "n1"].present, story.table, story.sidecar)
+    return next(each for each in story.active if each.key == ("node_removed", "n1"))
 
 
 @pytest.mark.parametrize(
@@ -50,8 +50,8 @@ def test_a_member_that_has_restarted_in_another_region_is_told_both_regions():
     sidecars = Sidecars()
     sidecars.leader, sidecars.not_following = "n2", {"n1"}
     sidecars.evidence["n1"] = [ServerOpinion(regions=("eu", "global"))]
-    found = sidecars.run(65)["n1"].health.findings.firing["node_removed", "n1"].present
-    assert (found.cause.name, found.detail) == ("other_region", IN_EU)
+    found = ticket(sidecars.run(65)["n1"])
+    assert (found.cause.name, IN_EU in found.text) == ("other_region", True)
 
 
 def test_a_new_server_in_another_region_may_be_the_first_one_of_that_region():
@@ -61,8 +61,8 @@ def test_a_new_server_in_another_region_may_be_the_first_one_of_that_region():
         opinion = ServerOpinion(has_no_members=True, regions=("eu", "global"))
         story.detect(status(Role.FOLLOWER, "", None), opinion, at=float(second))
         story.health.update(story.table, float(second), story.sidecar)
-    found = story.health.findings.firing["node_removed", "n1"].present
-    assert (found.cause.name, found.detail) == ("new_in_other_region", IN_EU)
+    found = ticket(story)
+    assert (found.cause.name, IN_EU in found.text) == ("new_in_other_region", True)
 
 
 def test_a_server_that_has_missed_its_removal_may_stop_because_it_does_not_vote():
@@ -87,7 +87,7 @@ def test_the_sidecar_of_a_removed_server_does_not_judge_the_cluster_by_its_last_
     sidecars.evidence["n2"] = sidecars.evidence["n1"]
     health = sidecars.run(30).view("n4").health
     assert (health.effect, health.unknown) == ("unknown", REMOVED)
-    assert [each.check for each in health.checks] == ["node_removed"]
+    assert sidecars["n4"].series.keys() == {("node_removed", "n4")}
 
 
 def test_the_sidecar_of_a_removed_server_allows_no_restart_of_a_member():

@@ -21,9 +21,8 @@ def test_an_override_mutes_the_risk_and_does_not_solve_it(state):
     cluster.run(60)
     for story in cluster.stories.values():
         story.override("n2", state)
-    (event,) = ends(cluster.run(10))
-    assert (event.kind, event.check, event.replaced_by) == ("check_cleared", "quorum_at_risk", "override")
-    assert sentence(event).startswith("muted by an override after ")
+    assert not ends(cluster.run(10))
+    assert [each.muted for each in cluster["n1"].active if each.check.name == "quorum_at_risk"] == [True]
     assert cluster.view("n1").health.ending == ()
 
 

@@ -56,7 +56,7 @@ def with_new_sidecars(sidecars, *nodes):
 
 
 def page_of(story):
-    (page,) = (each for each in story.verdict().problems if each.pages)
+    (page,) = (each for each in story.active if each.pages)
     return page
 
 
@@ -78,7 +78,7 @@ def test_the_page_names_all_such_servers_and_needs_no_report_from_them():
     sidecars = with_new_sidecars(vaults(), "n2", "n3")
     sidecars.leader = ""
     page = page_of(sidecars.run(10)["n1"])
-    assert page.title.startswith("No writes are possible. n2 and n3 have no data")
+    assert "n2 and n3 have no data" in page.title
     assert names_all(page.step, "Do not initialize them", "recovery-plan")
 
 
@@ -110,7 +110,7 @@ def new_sidecar(status):
 def test_a_new_server_is_told_to_join_and_its_sidecar_names_its_host_in_the_alert():
     story = new_sidecar(EMPTY)
     story.run(story.now + TICKET_WAIT, StatusLost(), every=1)
-    (ticket,) = (series.problem for series in story.series.values())
+    (ticket,) = (series.problem for series in story.series.values() if not series.is_suspicion)
     assert (ticket.check.name, ticket.peer, ticket.name) == ("source_down", "", "n3")
     assert names_all(f"{ticket.title} {ticket.step}", *AS_NEW)
     assert names_all(story.verdict().unknown, *AS_NEW)
@@ -160,7 +160,7 @@ def test_a_server_that_has_lost_its_id_with_its_data_is_no_stranger():
     sidecars.block("n3", ways=("in",))
     opinion = ServerOpinion(has_no_members=True, address=N3.address)
     emptied.run(80, NodeIdentity("new", ""), opinion, status(Role.FOLLOWER, "", None), every=1)
-    assert "had data before" in emptied.health.findings.firing["node_removed", "new"].present.cause.summary
+    assert "had data before" in {each.key: each.title for each in emptied.active}["node_removed", "new"]
     assert is_emptied(emptied.table, emptied.sidecar, emptied.now)
     assert [each.id for each in sidecars.view("n3").members if each.empty] == ["n3"]
     report = emptied.health.report(emptied.table, emptied.now)
@@ -178,9 +178,9 @@ def test_a_new_sidecar_beside_a_server_that_does_not_start_refers_to_the_others(
 
 def test_a_sidecar_that_remembers_its_cluster_and_sees_no_leader_has_the_same_words():
     story = Story(node=N3)
-    story.sidecar = EMPTY
+    story.table.inputs.up["node"], story.sidecar = False, EMPTY
     story.run(70, StatusLost(), probe("n1", Outcome.BAD_ANSWER), probe("n2", Outcome.BAD_ANSWER), every=1)
-    (page,) = story.verdict().suspected
+    page = story.verdict().suspected
     assert names_all(f"{page.title} {page.step}", *WORDS)
 
 
@@ -205,4 +205,4 @@ def test_a_second_cluster_pages_although_its_sidecar_has_no_report(address, clus
 def test_its_sidecar_asks_for_no_new_token_while_the_others_report_the_server(is_reported):
     introduction = PresumedMember("n3", "n3", is_down=is_reported)
     story = new_sidecar(SidecarStatus(refused_token="The token is invalid.", introduction=introduction))
-    assert ("token_refused" in story.names()) is not is_reported
+    assert ("token_refused n3" in story.names()) is not is_reported

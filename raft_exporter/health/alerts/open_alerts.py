@@ -6,14 +6,16 @@ An incident notifies once, and again if it becomes graver, or needs another firs
 from collections.abc import Sequence
 from typing import Final, NamedTuple
 
-from raft_exporter.cluster.observation import Sight
+from raft_exporter.cluster.observation import Entries, Sight, Symptom
 from raft_exporter.health.alert_timers import HELD, NEW_STEP, SURELY_SCRAPED
 from raft_exporter.health.alerts.gravity import Gravity
+from raft_exporter.health.checks.leader import OF_PROBES
+from raft_exporter.health.checks.members import NOT_APPLYING
 from raft_exporter.health.checks.node import NODE_ISOLATED
 from raft_exporter.health.moment.moment import ClusterMoment
 from raft_exporter.health.moment.writes import WORKING
 from raft_exporter.health.problems.consequences import explains
-from raft_exporter.health.problems.present import LINKS, RISK, WRITES, PresentProblem
+from raft_exporter.health.problems.present import LINKS, RISK, WRITES, PresentProblem, is_only_blind
 
 _OF_CLUSTER: Final = {WRITES, RISK, LINKS}
 
@@ -68,7 +70,7 @@ def next_alerts(
     updated = (_updated(each, alerts, present.get(each.opened.subject), moment, now) for each in alerts)
     result = [alert for alert in updated if now - alert.needed_at < _held_for(alert, alerts)]
     for problem in problems:
-        if problem.is_due and not _is_covered(problem, result, problems, now):
+        if problem.is_due and not _is_covered(problem, result, problems, moment, now):
             labels = *problem.key, problem.missing, False
             worsened = any(alert.labels == labels for alert in result)
             is_proven = moment.is_proven or problem.local is not None
@@ -99,18 +101,40 @@ def _updated(
 def _may_last(problem: PresentProblem, moment: ClusterMoment) -> bool:
     """Return whether a problem may be missing only because its evidence is. Less evidence repairs nothing."""
     if problem.local:
-        node = problem.local[0]
-        entry = moment.witnesses.row.get(node)
-        has_new_leader = problem.check.detection.of_leader and moment.leader not in {node, "", None}
-        has_left = node not in moment.sights or (problem.peer or node) not in moment.sights
-        if entry is None or problem.check.detection.ends_with_sidecar or has_new_leader or has_left:
-            return False
-        return not entry.is_fresh or problem.check.name in entry.seen.cannot_tell
-    members = problem.missing or ((problem.subject,) if problem.subject == problem.peer else ())
-    if any(moment.sights.get(peer) in {Sight.UNKNOWN, Sight.SUSPECT} for peer in members):
-        return any(peer in moment.witnesses.voters for peer in members)
+        return _may_last_locally(problem, problem.local[0], moment)
+    if problem.cause in OF_PROBES and moment.lacks_probes:
+        return True
+    if any(_is_unseen(peer, problem, moment) for peer in problem.faulty):
+        return any(peer in moment.witnesses.voters for peer in problem.faulty)
     is_hidden = problem.subject in _OF_CLUSTER or problem.subject in moment.faults
     return is_hidden and moment.writes.work not in WORKING
+
+
+def _is_unseen(peer: str, problem: PresentProblem, moment: ClusterMoment) -> bool:
+    """Return whether the sidecars lack what would show the fault of a member."""
+    sight, witnesses = moment.sights.get(peer), moment.witnesses
+    if sight is not Sight.WELL:
+        return sight in {Sight.UNKNOWN, Sight.SUSPECT}
+    if problem.cause is NOT_APPLYING:  # only its own API shows that
+        return peer not in witnesses.seen or peer in witnesses.showing(Symptom.API_LOST)
+    lacks_log = all(view.entries is Entries.UNKNOWN for view in witnesses.views_of(peer).values())
+    return lacks_log and peer in problem.behind
+
+
+def _may_last_locally(problem: PresentProblem, node: str, moment: ClusterMoment) -> bool:
+    """Return the same for a fault that the sidecar of ``node`` was the last to see."""
+    detection, witnesses = problem.check.detection, moment.witnesses
+    entry = witnesses.row.get(node)
+    has_new_leader = detection.of_leader and moment.leader not in {node, "", None}
+    has_left = bool(moment.sights) and not moment.sights.keys() >= {node, problem.peer or node}
+    if entry is None or detection.ends_with_sidecar or has_new_leader or has_left:
+        return False
+    if not entry.is_fresh or problem.check.name in entry.seen.cannot_tell:
+        return True
+    # Only the sidecar beside a server tells the others that the server is in another cluster.
+    runs = moment.sights.get(problem.peer) in {Sight.WELL, Sight.UNKNOWN, Sight.RECOVERING}
+    is_silent = problem.peer not in witnesses.seen and problem.peer != node
+    return problem.check.meaning.about_data and runs and is_silent
 
 
 def _held_for(alert: Alert, alerts: Sequence[Alert]) -> float:
@@ -122,7 +146,11 @@ def _held_for(alert: Alert, alerts: Sequence[Alert]) -> float:
 
 
 def _is_covered(
-    problem: PresentProblem, alerts: Sequence[Alert], problems: Sequence[PresentProblem], now: int
+    problem: PresentProblem,
+    alerts: Sequence[Alert],
+    problems: Sequence[PresentProblem],
+    moment: ClusterMoment,
+    now: int,
 ) -> bool:
     """Return whether a person needs no message about a problem that is due."""
     same = [alert for alert in alerts if alert.opened.subject == problem.subject]
@@ -133,6 +161,12 @@ def _is_covered(
     if any(alert.opened.gravity >= problem.gravity for alert in same):
         # A repair passes through other problems. Only one that lasts is worth another first step.
         return not any(each.needed_at == now and now - each.latest_since >= NEW_STEP for each in same)
+    about_data = (alert for alert in alerts if alert.opened.check.meaning.about_data)
+    if any(alert.needed_at == now and explains(alert.opened.key, problem.key) for alert in about_data):
+        return True  # the usual advice can destroy what is left of the data
+    if problem.local and is_only_blind(moment):
+        alerts = [alert for alert in alerts if alert.opened.subject != WRITES]
+        problems = [each for each in problems if each.subject != WRITES]
     graver = [alert for alert in alerts if alert.opened.gravity > max(problem.gravity, Gravity.WORK)]
     if problem.gravity is Gravity.AT_RISK:
         return any(now - each.needed_at < (NEW_STEP if each.is_surely_sent else 1) for each in graver)

@@ -9,12 +9,13 @@ from typing import Final, NamedTuple
 
 from msgspec.structs import replace
 
-from raft_exporter.health.alert_timers import PAGE_RANGE
+from raft_exporter.health.alert_timers import PAGE_RANGE, USUAL_SCRAPE, WAIT_FOR_DETAILS
 from raft_exporter.health.alerts.gravity import Gravity
 from raft_exporter.health.alerts.open_alerts import Alert, Labels
 from raft_exporter.health.alerts.repair import Repair
 from raft_exporter.health.alerts.weight import TextRank, Weight
 from raft_exporter.health.alerts.witness import Witness
+from raft_exporter.health.checks.check import Severity
 from raft_exporter.health.checks.node import NODE_ISOLATED, TEST_ALERT
 from raft_exporter.health.moment.writes import WORKING
 from raft_exporter.health.outages import BETWEEN_OUTAGES
@@ -23,6 +24,7 @@ from raft_exporter.health.playback import Second
 from raft_exporter.health.problems.of_writes import CONFIRMED
 from raft_exporter.health.problems.problem import Phase, Problem
 from raft_exporter.health.texts.held_stops import held_stops_of, with_held_stops
+from raft_exporter.health.texts.names import known
 from raft_exporter.health.texts.resolution import resolution_of
 from raft_exporter.health.texts.wording import Writer
 from raft_exporter.health.write_sentences import NO_ALL_CLEAR
@@ -115,20 +117,20 @@ def next_series(
                 series[alert.labels] = _present(alert, before, level, writer)
         elif before and (witness > Witness.ALONE or alert.opened.local or alert.opened.check.is_about_writes):
             series[alert.labels] = _outlasting(before, alert, writer)
-        elif (
-            is_needed
-            and witness is _JUDGES
-            and _has_lost_witness(alert, second)
-            and writer.knows(alert.opened)
-        ):
+        elif is_needed and _takes_over(alert, writer, witness):
             problem = writer.unverified(alert.latest)
-            series[alert.labels] = _series(alert, problem, Weight(witness, TextRank.OUTDATED), writer)
+            series[alert.labels] = _series(alert, problem, Weight(_JUDGES, TextRank.OUTDATED), writer)
     return series
 
 
-def _has_lost_witness(alert: Alert, second: Second) -> bool:
-    """Return whether the only sidecar that has seen the fault is silent, or can't tell any more."""
-    return alert.latest.local is not None and alert.latest not in second.problems
+def _takes_over(alert: Alert, writer: Writer, witness: Witness) -> bool:
+    """Return whether to begin the series of an alert whose fault no sidecar can see at present."""
+    problem, second = alert.latest, writer.second
+    if problem in second.problems or not writer.knows(alert.opened):
+        return False
+    if problem.local:
+        return witness is _JUDGES or problem.local[0] == writer.own
+    return witness is _JUDGES and alert.is_proven and second.moment.writes.work in WORKING
 
 
 def _series(alert: Alert, shown: Problem, weight: Weight, writer: Writer) -> AlertSeries:
@@ -139,7 +141,7 @@ def _series(alert: Alert, shown: Problem, weight: Weight, writer: Writer) -> Ale
         weight,
         writer.observed(alert.since),
         writer.observed(now + alert.stays_for(now)),
-        opened.missing,
+        known(writer.inputs, opened.missing),
         alert.worsened,
     )
 
@@ -147,28 +149,29 @@ def _series(alert: Alert, shown: Problem, weight: Weight, writer: Writer) -> Ale
 def _present(alert: Alert, before: AlertSeries | None, level: Witness, writer: Writer) -> AlertSeries:
     inputs = writer.inputs
     stops = held_stops_of(inputs.state, inputs.now, inputs.sidecar.unix_time)
-    series = _series(
-        alert, with_held_stops(writer.worded(alert.latest), stops), Weight(level, TextRank.PRESENT), writer
-    )
+    lacks_details = alert.latest.local and not writer.details_of(alert.latest)
+    weight = Weight(level, TextRank.OUTDATED if lacks_details else TextRank.PRESENT)
+    series = _series(alert, with_held_stops(writer.worded(alert.latest), stops), weight, writer)
     if before:  # with another name, it would be a new alert
         series = series._replace(problem=replace(series.problem, name=before.problem.name))
     # An alert that may give way to a new one ends without a delay, and so needs its last message now.
     if alert.opened.gravity is Gravity.MAY_STOP:
         return series._replace(resolution=NO_ALL_CLEAR)
     is_replaced = alert.own_at < writer.second.now and level is _JUDGES
-    return (
-        series._replace(resolution=resolution_of(alert, writer))
-        if is_replaced or alert.opened.check is TEST_ALERT
-        else series
-    )
+    if is_replaced or alert.opened.check is TEST_ALERT:
+        return series._replace(resolution=resolution_of(alert, writer))
+    return series
 
 
 def _level(alert: Alert, writer: Writer, witness: Witness) -> Witness | None:
     """Return the level with which this sidecar raises an alert. None if it leaves that to the others."""
     problem = alert.latest
     if problem.local:
-        # Alertmanager sends only the first text, and only a sidecar that sees the fault has its details.
-        return _JUDGES if writer.details_of(problem) else None
+        # Alertmanager sends only the first text, and only a sidecar that sees the fault has its details. The
+        # others follow later, because Prometheus may not reach that one.
+        wait = USUAL_SCRAPE if problem.check.severity is Severity.CRITICAL else WAIT_FOR_DETAILS
+        follows = witness is _JUDGES and writer.second.now - alert.since >= wait
+        return _JUDGES if follows or writer.details_of(problem) else None
     if problem.check is NODE_ISOLATED:
         return _JUDGES if problem.peer == writer.own else None
     if witness is Witness.ALONE:

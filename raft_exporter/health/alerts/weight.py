@@ -8,7 +8,8 @@ has only one value. So the weight is the sum of a whole part and a fraction:
   sidecar that is cut off raises nothing while the others answer, and reports a lost quorum if they don't.
 - The *text rank* says how good the sidecar's text is. The rules take the text of the highest weight.
 
-For example, 4.4 comes from a sidecar that can judge the cluster, and sees the problem at present. 4.06 comes from such a sidecar after the problem has ended, and writes work again.
+For example, 4.4 comes from a sidecar that can judge the cluster, and sees the problem at present. 4.06
+comes from such a sidecar after the problem has ended, and writes work again.
 """
 
 from enum import Enum

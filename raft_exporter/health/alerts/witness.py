@@ -13,8 +13,8 @@ class Witness(IntEnum):
     NO_MEMBER = 0
     """The node is not a member of the cluster."""
     ALONE = 1
-    """The sidecar finds no working majority, and too few other sidecars report to confirm that."""
+    """The sidecar does not know the members, or finds no working majority while too few others report."""
     STARTING = 2
-    """The sidecar is starting, does not know the members, or has no proof that the cluster works."""
+    """The sidecar hears enough others, but nothing shows whether writes work."""
     MOST_REPORTS = 4
     """The sidecar can judge the cluster."""

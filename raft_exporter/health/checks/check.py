@@ -1,8 +1,9 @@
 """The types from which the health checks are built.
 
-A :class:`HealthCheck` describes one kind of problem. Its condition reads a :class:`CheckInput`, and yields a
-:class:`Finding` while the problem exists. A finding can name a :class:`Cause`, which has more precise texts.
-A :class:`Need` is evidence without which a check can't detect its problem.
+A :class:`HealthCheck` describes one kind of problem. If only single sidecars can see that problem, the check
+has a condition, which reads a :class:`CheckInput`, and yields a :class:`Finding` while the fault exists. A
+finding can name a :class:`Cause`, which has more precise texts. A :class:`Need` is evidence without which the
+sidecar can't detect a problem.
 """
 
 from collections.abc import Callable, Iterable, Sequence
@@ -168,10 +169,9 @@ class Cause(Struct, frozen=True):
 
 
 class Finding(NamedTuple):
-    """One result of a check's condition: at this moment, the problem exists for a member or the cluster.
+    """The details of a problem: a result of a check's condition, or an explanation from ``health/texts``.
 
-    A report tells the other sidecars only the names of the check and the cause. So the summary comes from
-    those two, unless the finding has a ``specific_summary``.
+    The other sidecars learn only the check, the member, the cause and the wait. The texts stay on this host.
     """
 
     peer: str = ""
@@ -191,7 +191,7 @@ class Finding(NamedTuple):
     extra_wait: float = 0.0
     """Seconds that the problem stays pending in addition to ``raise_after``, because it may end by itself.
 
-    For example, a voter that is catching up gets more time. A problem that fires is not affected.
+    For example, a new server gets time for its promotion.
     """
     cause: Cause | None = None
     detail: str = ""
@@ -242,7 +242,7 @@ class CheckDetection(Struct, frozen=True, kw_only=True):
     ends_with_sidecar: bool = False
     """Whether the problem ends as soon as the sidecar that has found it stops reporting it.
 
-    Other problems keep firing until a sidecar has proof of the repair. The flag is for problems of the
+    Other problems keep firing until that sidecar has proof of the repair. The flag is for problems of the
     sidecar itself, or of its connections, such as a rejected token.
     """
     warm_up: float = 0.0
@@ -262,7 +262,7 @@ class CheckMeaning(Struct, frozen=True, kw_only=True):
     lowers_tolerance: bool = False
     """Whether a voter with this problem lowers the failure tolerance, as an offline voter does.
 
-    If no tolerance is left, ``quorum_at_risk`` fires too. The problem about the voter keeps its own alert.
+    The voter does not count while the problem fires or is unverified.
     """
     caused_by_restart: bool = False
     """Whether the check can fail while a server stops, starts, joins or catches up.
@@ -277,7 +277,7 @@ class CheckMeaning(Struct, frozen=True, kw_only=True):
     claims_no_majority: bool = False
     """Whether the problem claims that no majority of the voters works.
 
-    A node that is cut off always gets that impression, so the verdict asks for more proof.
+    A node that is cut off always gets that impression, so a lone sidecar exports it as a suspicion.
     """
     doubts_writes: bool = False
     """Whether the problem says that no sidecar can tell whether writes work."""
@@ -288,7 +288,7 @@ class CheckMeaning(Struct, frozen=True, kw_only=True):
     destroy data, so a page about one gets the first step of this problem.
     """
     about_voters: bool = False
-    """Whether this is a check of the whole cluster whose findings name the missing voters."""
+    """Whether this is a check of the whole cluster whose problem names the missing voters."""
     member_is_out: bool = False
     """Whether the member with this problem does no work for the cluster.
 
@@ -299,7 +299,7 @@ class CheckMeaning(Struct, frozen=True, kw_only=True):
 class CheckDelivery(Struct, frozen=True, kw_only=True):
     """How the alert of a check differs from the usual one, in its text or in the time for which it fires.
 
-    Which other problems it covers is not here, but in ``alerts/gravity.py``.
+    Which other problems it covers is not here, but in ``alerts/open_alerts.py``.
     """
 
     omits_writes_sentence: bool = False
@@ -319,11 +319,11 @@ class CheckDelivery(Struct, frozen=True, kw_only=True):
 
 
 class HealthCheck(Struct, frozen=True, kw_only=True):
-    """A kind of problem. It fires when its condition has been true for ``raise_after`` seconds.
+    """A kind of problem, with its texts and its alert.
 
-    A simple check needs only its ``condition``, and the fields without a default. The three groups at the end are for checks
-    that need a special data source, that concern the quorum or a maintenance, or whose alert ends in an
-    unusual way.
+    A simple check needs only its ``condition``, and the fields without a default. The three groups at the end
+    are for checks that need a special data source, that concern the quorum or a maintenance, or whose alert
+    ends in an unusual way.
     """
 
     # The fields in this group say what the check is, and when it fires.
@@ -344,9 +344,12 @@ class HealthCheck(Struct, frozen=True, kw_only=True):
     None if the problem follows from the observations of all sidecars. ``health/problems`` then finds it.
     """
     raise_after: Callable[[Thresholds], float]
-    """Returns the seconds for which the condition must be true. See :func:`after` and :func:`seconds`."""
+    """Returns the seconds for which the condition must be true. See :func:`after` and :func:`seconds`.
+
+    Without a condition, this is only the usual wait that the docs show. ``health/problems`` has the rule.
+    """
     show_pending: bool = False
-    """Whether the problem is shown and reported while it is pending.
+    """Whether the problem is shown while it is pending.
 
     False for conditions that are also true for moments in a healthy cluster.
     """
@@ -359,7 +362,7 @@ class HealthCheck(Struct, frozen=True, kw_only=True):
     step: str
     """The template of the advice on what to do first, unless the cause has its own advice."""
     causes: tuple[Cause, ...] = ()
-    """The causes that the condition can name."""
+    """The causes that an observation can name."""
     effect: WriteEffect | None = None
     """How the problem usually keeps writes from working, such as "Writes hang."
 
@@ -405,16 +408,11 @@ class HealthCheck(Struct, frozen=True, kw_only=True):
 
     @property
     def is_muted_by_maintenance(self) -> bool:
-        """Whether a restart can cause the problem, and writes go on meanwhile."""
-        return self.meaning.caused_by_restart and not self.affects_writes
+        """Whether a restart can cause the problem, and writes go on meanwhile.
 
-    @property
-    def waits_for_restart(self) -> bool:
-        """Whether a problem of this check delays its notification while its members may only be restarting.
-
-        The delay is ``cluster.restart_time``.
+        Such a problem also waits for ``cluster.restart_time``.
         """
-        return self.meaning.caused_by_restart and not (self.affects_writes or self.meaning.counts_restarts)
+        return self.meaning.caused_by_restart and not self.affects_writes
 
 
 def after(multiple: float) -> Callable[[Thresholds], float]:

@@ -3,7 +3,7 @@
 from collections.abc import Iterator
 from typing import Final
 
-from raft_exporter.cluster.history import Loss
+from raft_exporter.cluster.history import SHORT_LOG_PAGE, Loss
 from raft_exporter.cluster.states import State
 from raft_exporter.health.checks.check import (
     Cause,
@@ -79,6 +79,15 @@ def _foreign_leader(inputs: CheckInput, loss: Loss) -> Finding:
     )
 
 
+def _knows_the_past(inputs: CheckInput) -> bool:
+    """Return whether this sidecar would know of a loss from before its start, or has seen one end.
+
+    Without a database, it may have learned its record from a leader that already lacked the writes.
+    """
+    history = inputs.state.history
+    return history.is_restored or history.has_returned or history.acceptance is not None
+
+
 DATA_LOST: Final = HealthCheck(
     name="data_lost",
     alert="RaftDataLost",
@@ -90,7 +99,7 @@ DATA_LOST: Final = HealthCheck(
     step=_SAVE_ON_ANY,
     condition=_data_lost,
     causes=(FOREIGN_LEADER, SHORT_LOG),
-    detection=CheckDetection(),
+    detection=CheckDetection(warm_up=SHORT_LOG_PAGE, is_warm=_knows_the_past),
     meaning=CheckMeaning(about_data=True),
     delivery=CheckDelivery(omits_writes_sentence=True),
 )

@@ -1,7 +1,7 @@
 """Says which evidence each health check needs, and whether this sidecar has it.
 
-Without its evidence, a check can't detect its problem. ``doctor`` then shows the advice from this module on how
-to add the data source.
+Without its evidence, a check can't detect its problem. ``doctor`` then shows the advice from this module on
+how to add the data source.
 """
 
 from collections.abc import Iterator

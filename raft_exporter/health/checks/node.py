@@ -1,6 +1,6 @@
 """The checks of the node beside the sidecar, and of the sidecar itself.
 
-No other sidecar can detect these problems, so the report of this one is enough for an alert.
+No other sidecar can detect these problems, so one witness is enough for an alert.
 """
 
 from collections.abc import Iterator
@@ -442,10 +442,18 @@ def _source_down(inputs: CheckInput) -> Iterator[Finding]:
         cause = _API_FAILURES.get(inputs.sidecar.node_failure)
         why = f" ({inputs.sidecar.node_error})" if inputs.sidecar.node_error else ""
         detail = f"The source is {listed([_SOURCES.get(source, source) for source in down])}{why}."
-        yield Finding(cause=cause, detail="" if cause and cause.summary else detail)
+        detail = "" if cause and cause.summary else detail
+        yield Finding(cause=cause, detail=detail, extra_wait=_for_restart(inputs))
 
 
-SOURCE_DOWN: Final = HealthCheck(
+def _for_restart(inputs: CheckInput) -> float:
+    """Return the rest of the restart time for a server that is sealed or down, and has not told its id."""
+    is_down = inputs.sidecar.is_sealed or inputs.sidecar.node_failure == "refused"
+    left = inputs.sidecar.restart_time - SOURCE_DOWN.raise_after(inputs.state.thresholds)
+    return max(left, 0.0) if is_down and inputs.state.node.id is None else 0.0
+
+
+SOURCE_DOWN: Final[HealthCheck] = HealthCheck(
     name="source_down",
     alert="RaftSourceDown",
     severity=Severity.WARNING,

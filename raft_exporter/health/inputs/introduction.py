@@ -11,7 +11,7 @@ class PresumedMember(Struct, frozen=True):
     """The member that the other sidecars expect on this host.
 
     This sidecar uses the presumed member only to label and mute the alerts about its own node. The sidecar
-    still has no report, and no vote.
+    still has no report.
     """
 
     id: str = ""

@@ -47,7 +47,7 @@ def run_checks(inputs: CheckInput, own: str) -> LocalResults:
 def _fault(inputs: CheckInput, check: HealthCheck, peer: str, finding: Finding) -> LocalFault:
     wait = check.raise_after(inputs.state.thresholds) if finding.raise_after is None else finding.raise_after
     cause = finding.cause.name if finding.cause else ""
-    return LocalFault(check.name, peer, cause, wait + finding.extra_wait, finding.progress)
+    return LocalFault(check.name, peer, cause, wait + finding.extra_wait, float(finding.progress))
 
 
 def _can_tell(inputs: CheckInput, check: HealthCheck) -> bool:

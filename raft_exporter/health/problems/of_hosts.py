@@ -2,14 +2,21 @@
 
 from collections.abc import Iterator
 from math import inf
+from typing import Final
 
+from raft_exporter.cluster.observation import LocalFault
 from raft_exporter.health.alert_timers import TICKET_WAIT
 from raft_exporter.health.alerts.gravity import Gravity, gravity_of
-from raft_exporter.health.checks import BY_NAME
+from raft_exporter.health.checks import CHECKS
+from raft_exporter.health.checks.certificates import SIDECAR_CERTIFICATE
+from raft_exporter.health.checks.check import HealthCheck
 from raft_exporter.health.moment.moment import ClusterMoment
 from raft_exporter.health.past import Past, Topic, local_condition
 from raft_exporter.health.problems.of_members import restart_left
-from raft_exporter.health.problems.present import PresentProblem, cause_named
+from raft_exporter.health.problems.present import PresentProblem, cause_named, is_only_blind
+
+_LOCAL: Final = {check.name: check for check in CHECKS if check.condition}
+"""The checks for which one witness is enough. A sidecar of another version may name further ones."""
 
 
 def find(moment: ClusterMoment, past: Past) -> Iterator[PresentProblem]:
@@ -24,28 +31,39 @@ def find(moment: ClusterMoment, past: Past) -> Iterator[PresentProblem]:
 
 def _all(moment: ClusterMoment, past: Past) -> Iterator[PresentProblem]:
     for node, entry in moment.witnesses.row.items():
-        # A sidecar of a later version may have further checks.
-        for fault in sorted(each for each in entry.seen.faults if entry.is_fresh and each.check in BY_NAME):
-            check = BY_NAME[fault.check]
-            gravity, seen = gravity_of(check), past.of(*local_condition(node, fault)).episode()
-            due_in = fault.wait - seen.total
-            if gravity is Gravity.WORK:
-                # An outage can cause such a fault, as a server without a leader can't check a token.
-                due_in = fault.wait + TICKET_WAIT - seen.since(past.of(Topic.PAGED).end).total
-            is_disabled = check.name in entry.seen.settings.disabled
-            restart_in = restart_left(fault.peer, moment, past) if check.waits_for_restart else -inf
-            yield PresentProblem(
-                # The hosts share some repairs, such as a new token, so one alert is enough.
-                check.name if check.delivery.is_shared else f"{check.name} of {fault.peer}",
-                check,
-                gravity,
-                seen.start,
-                max(due_in, restart_in + TICKET_WAIT),
-                fault.peer,
-                cause=cause_named(check, fault.cause),
-                local=(node, fault),
-                active_in=fault.wait - seen.total,
-                restart_in=restart_in,
-                is_muted=is_disabled,
-                is_disabled=is_disabled,
-            )
+        for fault in sorted(each for each in entry.seen.faults if entry.is_fresh and each.check in _LOCAL):
+            yield _problem(node, fault, moment, past)
+
+
+def _problem(node: str, fault: LocalFault, moment: ClusterMoment, past: Past) -> PresentProblem:
+    check = _LOCAL[fault.check]
+    gravity, seen = gravity_of(check), past.of(*local_condition(node, fault)).episode()
+    due_in = fault.wait - seen.total
+    if gravity is Gravity.WORK:
+        # An outage can cause such a fault, as a server without a leader can't check a token.
+        after_page = seen if is_only_blind(moment) else seen.since(past.of(Topic.PAGED).end)
+        due_in = fault.wait + TICKET_WAIT - after_page.total
+    is_disabled = check.name in moment.witnesses.row[node].seen.settings.disabled
+    restart_in = restart_left(fault.peer, moment, past) if check.is_muted_by_maintenance else -inf
+    return PresentProblem(
+        _subject(check, fault),
+        check,
+        gravity,
+        seen.start,
+        max(due_in, restart_in + TICKET_WAIT),
+        fault.peer,
+        cause=cause_named(check, fault.cause),
+        local=(node, fault),
+        active_in=fault.wait - seen.total,
+        restart_in=restart_in,
+        is_muted=is_disabled,
+        is_disabled=is_disabled,
+    )
+
+
+def _subject(check: HealthCheck, fault: LocalFault) -> str:
+    """The hosts share some repairs, such as a new token, so one alert is enough."""
+    if check is SIDECAR_CERTIFICATE:
+        # A ticket about a CA can be open for months, and must not hide a certificate that expires tomorrow.
+        return f"{check.name} {fault.cause}"
+    return check.name if check.delivery.is_shared else f"{check.name} of {fault.peer}"

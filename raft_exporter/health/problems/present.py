@@ -32,10 +32,14 @@ class PresentProblem(NamedTuple):
     """The member in the alert's label ``peer``."""
     missing: tuple[str, ...] = ()
     """The voters in the alert's label ``missing``."""
+    joined: tuple[str, ...] = ()
+    """Those of ``missing`` that have joined since the problem began, such as a server with a new id."""
     cause: Cause | None = None
     """Only if the members' faults do not explain the problem."""
     members: tuple[str, ...] = ()
     """The other members that its details name, such as those whose requests fail."""
+    behind: tuple[str, ...] = ()
+    """Those of its members that lack entries. Only their logs can show that the problem has ended."""
     local: tuple[str, LocalFault] | None = None
     """For a fault that only single sidecars see: the node of one of them, and that fault."""
 
@@ -63,6 +67,11 @@ class PresentProblem(NamedTuple):
         return self.check.name, self.peer
 
     @property
+    def faulty(self) -> tuple[str, ...]:
+        """The members whose return ends the problem."""
+        return self.missing or ((self.peer,) if self.subject == self.peer else ())
+
+    @property
     def is_due_at_start(self) -> bool:
         """Whether a cluster that is only starting can't explain the problem."""
         return self.gravity in {Gravity.INDEPENDENT, Gravity.UNKNOWN}
@@ -72,7 +81,7 @@ class PresentProblem(NamedTuple):
         if self.local:  # if the hosts share a repair, it does not matter which of them was named
             return self.subject == earlier.subject
         is_same = (self.key, self.gravity) == (earlier.key, earlier.gravity)
-        return is_same and set(self.missing) <= set(earlier.missing)
+        return is_same and set(self.missing) <= {*earlier.missing, *self.joined}
 
 
 def mute_left(peer: str, check: HealthCheck, moment: ClusterMoment, past: Past) -> float:
@@ -97,3 +106,11 @@ def with_mute(problem: PresentProblem, moment: ClusterMoment, past: Past) -> Pre
 def cause_named(check: HealthCheck, name: str) -> Cause | None:
     """Return the cause of a check that has this name."""
     return next((cause for cause in check.causes if cause.name == name), None)
+
+
+def is_only_blind(moment: ClusterMoment) -> bool:
+    """Return whether these sidecars can't check writes, while those that they do not hear may well do so.
+
+    Prometheus then usually overrules their page. So that page must not hide the ticket about its cause.
+    """
+    return moment.is_in_doubt and not moment.is_proven

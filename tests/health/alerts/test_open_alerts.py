@@ -8,12 +8,16 @@ from msgspec.structs import replace
 from raft_exporter.health.alerts.witness import Witness
 from raft_exporter.health.inputs.sidecar_status import SidecarStatus
 from raft_exporter.health.problems.problem import Phase
-from tests.cluster.story import N2, N3, Configuration, Story, greeted, unanswered, unreachable
+from tests.cluster.story import N1, N2, N3, Configuration, Story, greeted, unreachable
 from tests.health.alerts.raised import firing, sight
 from tests.health.alerts.watched import Watched
 from tests.health.sidecars import Sidecars
 
 AT_RISK = {"quorum_at_risk"}
+
+
+def missing(sidecars):
+    return sidecars["n1"].series["quorum_at_risk", ""].missing
 
 
 def page(sidecars):
@@ -27,18 +31,16 @@ def test_a_page_covers_its_ticket_and_stays_for_a_minute_without_orders():
     assert firing(sidecars.run(50)) == AT_RISK
     sidecars.dead = set()
     assert firing(sidecars.run(62)) == AT_RISK
-    assert page(sidecars).title.endswith("n3 is down.")
+    assert page(sidecars).title.endswith("n3 is recovering.")
     assert "Start" not in page(sidecars).step
     assert firing(sidecars.run(5)) == set()
 
 
-@pytest.mark.parametrize(("seconds", "held"), [(29, set()), (31, {"reload_failed n1"})])
-def test_a_ticket_waits_for_30_s_and_is_then_held(seconds, held):
-    sidecars = Sidecars()
-    sidecars.run(6)["n1"].sidecar = SidecarStatus(reload_failed=True)
+@pytest.mark.parametrize(("seconds", "held"), [(35, set()), (36, {"disk_full n2"})])
+def test_a_ticket_about_a_member_waits_for_30_s_and_is_then_held(seconds, held):
+    sidecars = Sidecars(5).configure("n2", free_disk=0)
     assert firing(sidecars.run(seconds)) == held
-    sidecars["n1"].sidecar = SidecarStatus()
-    assert firing(sidecars.run(3)) == held
+    assert firing(sidecars.configure(free_disk=2**40).run(3)) == held
 
 
 @pytest.mark.slow
@@ -54,53 +56,38 @@ def test_a_page_overtakes_a_ticket_that_still_waits():
 def test_a_ticket_comes_first_from_the_sidecar_that_knows_its_details():
     sidecars = Sidecars()
     sidecars.run(6)["n1"].sidecar = SidecarStatus(reload_failed=True)
-    assert firing(sidecars.run(31), ["n1"]) == {"reload_failed n1"}
+    assert firing(sidecars.run(2), ["n1"]) == {"reload_failed n1"}
     assert firing(sidecars.run(58), ["n2", "n3"]) == set()
     assert firing(sidecars.run(4), ["n2"]) == {"reload_failed n1"}
 
 
 @pytest.mark.slow
-def test_a_page_comes_from_each_sidecar_at_once_and_a_cause_that_waits_covers_its_consequence():
+def test_a_page_comes_from_each_sidecar_after_15_s_and_a_cause_that_waits_covers_its_consequence():
     sidecars = Sidecars(5)
     sidecars.run(6)["n2"].sidecar = SidecarStatus(test_alert=True, free_disk=0)
-    assert firing(sidecars.run(8), ["n3"]) == {"test_alert n2"}
+    assert firing(sidecars.run(16), ["n3"]) == {"test_alert n2"}
     sidecars.dead = {"n2"}
-    assert firing(sidecars.run(50), ["n3"]) == {"test_alert n2"}
+    assert firing(sidecars.run(42), ["n3"]) == {"test_alert n2"}
     assert firing(sidecars) == {"test_alert n2", "disk_full n2"}
 
 
 @pytest.mark.slow
-def test_a_fault_that_all_hosts_share_is_one_ticket_and_another_one_follows_if_only_its_host_is_repaired():
-    sidecars = (
-        Sidecars(writes=True).configure("n3", refused_token="403.").run(2).configure(refused_token="403.")
-    )
-    assert firing(sidecars.run(120)) == {"token_refused n1"}
-    assert firing(sidecars.configure("n1", refused_token="").run(55)) == {"token_refused n1"}
-    assert firing(sidecars.run(45)) == {"token_refused n2"}
-
-
-def test_a_sidecar_that_never_knew_the_missing_voter_leaves_the_page_to_the_others():
-    def misses_old_id(report):
-        assessment = replace(report.assessment, at_risk=("old-n3",))
-        paging = replace(report, checks=(("quorum_at_risk", ""),), assessment=assessment)
-        return report if report.reporter == "n3" else paging
-
-    sidecars = Sidecars().run(20)
-    sidecars.rewrite = misses_old_id
-    assert sidecars.run(20)["n3"].verdict().status == "critical"
-    assert firing(sidecars, ["n3"]) == set()
-    assert firing(sidecars.run(42), ["n3"]) == {"quorum_at_risk"}  # Prometheus may scrape only this one
+def test_a_fault_that_all_hosts_share_is_one_ticket_until_the_last_host_is_repaired():
+    sidecars = Sidecars(writes=True).configure("n3", refused_token="403.").run(2)
+    assert firing(sidecars.configure(refused_token="403.").run(92)) == {"token_refused n3"}
+    assert firing(sidecars.configure("n3", refused_token="").run(65)) == {"token_refused n3"}
+    assert sidecars["n1"].series["token_refused", "n3"].problem.title.startswith("n1 rejects")
 
 
 @pytest.mark.slow
 def test_the_page_shows_the_next_voter_at_once_and_gets_its_label_after_45_s():
     sidecars = Sidecars()
     sidecars.dead = {"n2"}
-    assert page(sidecars.run(18)).missing_ids == ("n2",)
+    assert missing(sidecars.run(18)) == ("n2",)
     sidecars.dead = set()
     sidecars.run(10).dead = {"n3"}
-    assert (page(sidecars.run(18)).missing_ids, page(sidecars).title[-11:]) == (("n2",), "n3 is down.")
-    assert (page(sidecars.run(27)).missing_ids, page(sidecars.run(2)).missing_ids) == (("n2",), ("n3",))
+    assert (missing(sidecars.run(18)), page(sidecars).title[-11:]) == (("n2",), "n3 is down.")
+    assert (missing(sidecars.run(27)), missing(sidecars.run(2))) == (("n2",), ("n3",))
 
 
 @pytest.mark.slow
@@ -109,18 +96,17 @@ def test_the_restart_time_of_the_next_voter_counts_for_those_45_s():
     sidecars.dead = {"n2"}
     sidecars.run(70).dead = set()
     sidecars.run(20).dead = {"n3"}
-    assert page(sidecars.run(64)).missing_ids == ("n3",)
+    assert missing(sidecars.run(64)) == ("n3",)
 
 
 @pytest.mark.slow
 def test_a_new_sidecar_gives_an_unverified_page_the_same_label():
-    sidecars = Sidecars()
-    sidecars.blocked = {(node, "n3"): unanswered for node in sidecars.stories}
+    sidecars = Sidecars(writes=True)
+    sidecars.without_entries = {"n3"}
     sidecars.run(30).stopped = {"n3"}
-    sidecars.blocked = dict.fromkeys(sidecars.blocked, greeted)
-    # A sidecar that has seen the stall knows that it goes on. So both must restart.
-    unverified = page(sidecars.run(10).restart("n2").run(15).restart("n1").run(30))
-    assert (unverified.phase, unverified.missing_ids) == (Phase.UNVERIFIED, ("n3",))
+    sidecars.blocked = {(node, "n3"): greeted for node in ("n1", "n2")}
+    unverified = page(sidecars.run(10).restart("n2").run(15).restart("n1").run(15))
+    assert (unverified.phase, missing(sidecars)) == (Phase.UNVERIFIED, ("n3",))
 
 
 @pytest.mark.slow
@@ -139,8 +125,8 @@ def test_a_voter_that_stops_soon_after_another_one_has_returned_gets_its_own_wai
     sidecars.status["n2"], sidecars.answers_with["n2"] = None, {"last_log_index": None}
     sidecars.run(10).dead = {"n3"}
     sidecars.run(8).status["n2"], sidecars.answers_with["n2"] = {}, {}
-    assert firing(sidecars.run(6)) == set()
-    assert page(sidecars.run(2)).title == "One more failure stops writes. n3 is down."
+    assert firing(sidecars.run(4)) == set()
+    assert page(sidecars.run(3)).title == "One more failure stops writes. n3 is down."
 
 
 def test_a_ticket_keeps_the_name_of_its_member_and_its_title_follows():
@@ -158,7 +144,7 @@ def test_the_end_of_an_outage_that_a_new_sidecar_sees_is_covered_by_the_page_of_
     sidecars.dead, sidecars.leader = {"n1", "n2"}, ""
     sidecars.run(65).restart("n1", store=store).restart("n2", store=store).dead = set()
     assert "no_leader" in sidecars.run(8)["n1"].agreed()
-    assert not sidecars["n1"].series
+    assert sidecars["n1"].series.keys() == {("quorum_lost", "")}
     sidecars.leader = "n1"
     assert sidecars.run(70).sent() == ["RaftQuorumLost"]
 
@@ -168,8 +154,9 @@ def test_the_voter_that_is_still_down_after_an_outage_pages_when_that_has_lasted
     sidecars = Sidecars()
     sidecars.dead, sidecars.leader = {"n2", "n3"}, ""
     sidecars.run(6).dead, sidecars.leader = {"n3"}, "n1"
-    assert firing(sidecars.run(54)) == {"quorum_lost"}
-    assert firing(sidecars.run(6)) == AT_RISK
+    assert firing(sidecars.run(44)) == {"quorum_lost"}
+    assert firing(sidecars.run(4)) == {"quorum_lost", *AT_RISK}
+    assert firing(sidecars.run(15)) == AT_RISK
 
 
 @pytest.mark.parametrize(("elected", "pages"), [("", {"no_leader"}), ("n1", AT_RISK)])
@@ -189,7 +176,7 @@ def test_a_risk_that_moves_during_the_repair_of_an_outage_pages_only_if_it_lasts
     assert firing(sidecars.run(40)) == {"no_leader", *AT_RISK}
     sidecars.dead, sidecars.leader = set(), "n1"
     sidecars.run(2).dead = {"n2"}
-    assert (page(sidecars.run(40)).missing_ids, page(sidecars.run(10)).missing_ids) == (("n3",), ("n2",))
+    assert (missing(sidecars.run(40)), missing(sidecars.run(10))) == (("n3",), ("n2",))
 
 
 def test_a_voter_that_returns_just_after_an_outage_does_not_page():
@@ -245,7 +232,7 @@ def test_a_sidecar_that_is_cut_off_reports_a_lost_quorum_only_if_no_other_one_an
     sidecars = Sidecars()
     sidecars.block("n3", *([] if rejects else [unreachable]), reports=True)
     isolated = set() if rejects else {"node_isolated n3"}
-    assert firing(sidecars.run(55)) == AT_RISK | isolated
+    assert firing(sidecars.run(75)) == AT_RISK | isolated
     assert firing(sidecars, ["n3"]) == {"quorum_lost", *isolated}
     sidecars.blocked, sidecars.deaf = {}, set()
     for _ in range(20):
@@ -254,49 +241,46 @@ def test_a_sidecar_that_is_cut_off_reports_a_lost_quorum_only_if_no_other_one_an
 
 
 def test_a_leader_that_one_sidecar_sees_for_a_moment_overrules_no_suspicion():
-    sidecars = Sidecars()
+    sidecars = Sidecars(writes=True)
     sidecars.deaf, sidecars.leader = set(permutations(sidecars.stories, 2)), ""
     assert firing(sidecars.run(15)) == {"no_leader"}
     sidecars.leader = "n1"
-    assert sight(sidecars.run(15)["n2"]) is Witness.STARTING
-    assert sight(sidecars.run(10)["n2"]) is Witness.FEW_REPORTS
+    assert sight(sidecars.run(15)["n2"]) is Witness.ALONE
+    assert sight(sidecars.run(10)["n2"]) is Witness.MOST_REPORTS
 
 
 def test_a_lost_quorum_that_is_turned_off_is_not_suspected():
     sidecars = Sidecars()
     sidecars["n3"].sidecar = SidecarStatus(disabled=frozenset({"quorum_lost"}))
     sidecars.block("n3", unreachable, reports=True)
-    assert firing(sidecars.run(55), ["n3"]) == {"node_isolated n3"}
+    assert firing(sidecars.run(75), ["n3"]) == {"node_isolated n3"}
 
 
-def test_a_sidecar_without_reports_is_outvoted_by_those_that_have_them():
+def test_a_sidecar_without_reports_and_without_proof_of_writes_accuses_no_member():
     sidecars = Sidecars()
     sidecars.blocked["n3", "n2"], sidecars.deaf = unreachable, {("n3", "n1"), ("n3", "n2")}
-    assert firing(sidecars.run(30), ["n3"]) == AT_RISK
-    assert firing(sidecars) == set()
-    assert [sight(sidecars[node]) for node in ("n1", "n3")] == [Witness.MOST_REPORTS, Witness.FEW_REPORTS]
+    assert firing(sidecars.run(30)) == set()
+    assert [sight(sidecars[node]) for node in ("n1", "n3")] == [Witness.MOST_REPORTS, Witness.ALONE]
 
 
 def test_a_sidecar_that_starts_or_whose_node_is_no_member_has_no_sight():
     story = Story()
-    assert sight(story) is Witness.STARTING
+    assert sight(story) is Witness.ALONE
     story.detect(Configuration((N2, N3), 5))
     assert sight(story) is Witness.NO_MEMBER
 
 
-@pytest.mark.parametrize(("seen", "published"), [(Witness.FEW_REPORTS, 2), (Witness.NO_MEMBER, 0)])
-def test_the_sidecar_of_a_node_that_is_no_member_accuses_no_member(seen, published):
-    sidecars = Sidecars()
-    sidecars.dead = {"n3"}
-    assert len([*levels(sidecars.run(20)["n1"].verdict(), seen, None)]) == published
-
-
-@pytest.mark.parametrize(
-    ("dead", "check", "held"), [({"n3"}, "quorum_at_risk", 60), ({"n2", "n3"}, "quorum_lost", 45)]
-)
-def test_a_page_is_held_from_the_end_of_its_problem(dead, check, held):
-    """The rule of RaftQuorumLost adds 15 s."""
+@pytest.mark.parametrize(("dead", "check"), [({"n3"}, "quorum_at_risk"), ({"n2", "n3"}, "quorum_lost")])
+def test_a_page_is_held_from_the_end_of_its_problem(dead, check):
     sidecars = Sidecars()
     sidecars.dead, sidecars.leader = dead, "n1" if len(dead) == 1 else ""
     series = sidecars.run(50)["n1"].series[check, ""]
-    assert series.held_until == sidecars.now + held
+    assert series.held_until == sidecars.now + 60
+
+
+def test_the_sidecar_of_a_node_that_is_no_member_accuses_no_member():
+    sidecars = Sidecars(4)
+    sidecars.evidence = {node: [Configuration((N1, N2, N3))] for node in sidecars.stories}
+    sidecars.run(2).dead = {"n3"}
+    assert firing(sidecars.run(20)) == AT_RISK
+    assert not sidecars["n4"].series

@@ -7,6 +7,7 @@ from raft_exporter.config.profiles import profile_of
 from raft_exporter.health.inputs.certificates import Certificate, CertificateFile
 from raft_exporter.health.inputs.sidecar_status import SidecarStatus
 from tests.cluster.story import names_all
+from tests.health.alerts.raised import firing
 from tests.health.sidecars import Sidecars
 
 DAY = 86_400.0
@@ -22,13 +23,12 @@ def file(key, left, lifetime=1825, name="Example CA"):
 
 
 def tickets(sidecars):
-    """Return the title, the text and the step of each sidecar's own ticket."""
+    """Return the title, the text and the step of each ticket that a sidecar exports about itself."""
     found = {}
-    for node, story in sidecars.stories.items():
-        for problem in story.active:
-            if problem.key == ("sidecar_certificate", node) and node not in sidecars.stopped:
-                notification = worded(problem, story.table, story.sidecar)
-                found[node] = f"{notification.title} {notification.text} {notification.step}"
+    for node in sidecars.stories.keys() - sidecars.stopped:
+        series = sidecars[node].series.get(("sidecar_certificate", node))
+        if series and not series.has_ended:
+            found[node] = f"{series.problem.title} {series.problem.text} {series.problem.step}"
     return found
 
 
@@ -58,18 +58,18 @@ def test_the_ticket_for_the_served_certificate_has_its_own_advice(left, words):
 
 
 def test_a_ca_gets_one_ticket_which_another_sidecar_takes_over():
-    sidecars = Sidecars().configure(certificate_files=(file(CLUSTER_CA, 80),)).run(90)
-    raised = {problem.key for each in sidecars.events.values() for began, _ in each for problem in began}
-    assert raised == {("sidecar_certificate", "n1")}
+    sidecars = Sidecars(writes=True).configure(certificate_files=(file(CLUSTER_CA, 80),)).run(62)
+    assert firing(sidecars) == {"sidecar_certificate n1"}
     assert names_all(tickets(sidecars)["n1"], "The cluster's CA", '"Example CA"', "80 days", "clients can't")
     sidecars.stopped.add("n1")
-    assert tickets(sidecars.run(85)).keys() == {"n2"}
-    assert tickets(sidecars.restart("n1").run(65)).keys() == {"n2"}
+    assert firing(sidecars.run(70)) == {"sidecar_certificate n1"}
+    assert "80 days" in sidecars["n2"].series["sidecar_certificate", "n1"].problem.text
+    assert firing(sidecars.restart("n1").run(65)) == {"sidecar_certificate n1"}
 
 
-def test_the_ticket_for_a_later_ca_does_not_hide_an_earlier_one():
+def test_the_ticket_for_a_ca_does_not_hide_a_certificate():
     sidecars = Sidecars().configure(certificate_files=(file(CLUSTER_CA, 80),))
-    found = tickets(sidecars.configure("n3", certificate_files=(file(CLUSTER_CA, 10),)).run(85))
+    found = tickets(sidecars.configure("n3", certificate_files=(file(SERVED, 10),)).run(62))
     assert found.keys() == {"n1", "n3"}
     assert "10 days" in found["n3"]
 

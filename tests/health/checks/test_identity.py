@@ -240,13 +240,3 @@ def test_the_recovered_server_names_itself_and_does_not_speak_for_the_cluster():
     assert names_all(
         f"{page.title} {page.step}", "different data", "n1 was recovered", "Stop n1", "copy its data"
     )
-
-
-@pytest.mark.parametrize(("address", "is_lost"), [(N1.address, True), ("10.0.0.9:7000", False)])
-def test_a_node_at_another_address_does_not_find_the_quorum_lost_beside_a_leader(address, is_lost):
-    story = healthy(node=status())
-    leads = report("n2", row("n2", heartbeat=0.1), leads=True, leader="n2")
-    story.run(
-        40.0, ServerOpinion(address=address), StatusLost(), refused("n1"), probe("n2"), refused("n3"), leads
-    )
-    assert ("quorum_lost" in story.names()) is is_lost

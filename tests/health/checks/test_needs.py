@@ -28,6 +28,6 @@ def test_a_sidecar_with_access_and_telemetry_has_nothing_to_change():
 def test_a_leader_sees_slow_commits_only_while_its_timers_arrive(commits, source, is_blind):
     story, works = Story(), (leading(), probe("n1"), probe("n2"), probe("n3"))
     story.run(40.0, *works, Timed(Timer.COMMIT, commits, 0.01 * commits), every=1.0)
-    assert needs.COMMIT_TIMES not in story.health.missing_sources
+    assert needs.COMMIT_TIMES not in story.health.missing_sources(story.verdict())
     story.run(71.0, *works, *source, every=1.0)
-    assert (needs.COMMIT_TIMES in story.health.missing_sources) is is_blind
+    assert (needs.COMMIT_TIMES in story.health.missing_sources(story.verdict())) is is_blind

@@ -21,9 +21,12 @@ def client_certificate(days_left, **more):
     )
 
 
+def active(story, check, peer):
+    return next(each for each in story.active if each.key == (check, peer))
+
+
 def texts(story):
-    found = (worded(problem, story.table, story.sidecar) for problem in story.active)
-    return {problem.check.name: (problem.title, problem.text) for problem in found}
+    return {problem.check.name: (problem.title, problem.text) for problem in story.active}
 
 
 @examples("days, warns", {"in 15 days": (15, False), "in 13 days": (13, True)})
@@ -95,7 +98,6 @@ def test_the_page_of_a_sidecar_that_does_not_trust_its_server_names_the_file_for
     story.table.inputs.up["node"] = False
     story.run(70.0, StatusLost(), *ALL, every=1.0)
     (page,) = [each for each in story.active if each.check.name == "writes_unknown"]
-    page = worded(page, story.table, story.sidecar)
     assert ("does not trust" in page.title, "node.api.tls.ca_file" in page.step) == (True, True)
 
 
@@ -105,25 +107,18 @@ def with_other_ca(system, untrusted, key=("writes_unknown", "")):
     sidecars.configure(*untrusted, api_sign=Sign.OTHER_CA, node_error="TLS", node_failure="tls").leader = ""
     for node in untrusted:
         sidecars.status[node], sidecars[node].table.inputs.up["node"] = None, False
-    health = sidecars.run(70)["n3"].health
-    return health.ledger.open.get(key) or health.exported.series[key].problem
+    return active(sidecars.run(70)["n3"], *key)
 
 
 def test_the_page_is_about_the_servers_if_one_with_a_trusted_certificate_has_no_leader():
-    page = with_other_ca("consul", ("n2", "n3"))
+    page = with_other_ca("consul", ("n2", "n3"), ("no_leader", ""))
     assert page.title.startswith("Writes may be blocked. n2 and n3 have a certificate from another CA.")
     assert ("Give n2" in page.step, "ca_file" in page.step) == (True, False)
 
 
-@examples(
-    "system, untrusted",
-    {
-        "no sidecar can ask": ("consul", ("n1", "n2", "n3")),
-        "Raft has other certificates": ("vault", ("n2", "n3")),
-    },
-)
-def test_without_that_evidence_a_write_decides_between_the_servers_and_the_sidecars(system, untrusted):
-    assert names_all(with_other_ca(system, untrusted).step, "Try a write", "give the servers", "ca_file")
+def test_without_that_evidence_a_write_decides_between_the_servers_and_the_sidecars():
+    page = with_other_ca("consul", ("n1", "n2", "n3"))
+    assert names_all(page.step, "Try a write", "give the servers", "ca_file")
 
 
 @examples(
@@ -135,9 +130,9 @@ def test_without_that_evidence_a_write_decides_between_the_servers_and_the_sidec
     },
 )
 def test_a_token_that_all_servers_refuse_is_not_the_fault_of_one_host(refusing, dead, title):
-    sidecars = Sidecars().configure(*refusing, refused_token="It is invalid.")
+    sidecars = Sidecars(writes=True).configure(*refusing, refused_token="It is invalid.")
     sidecars.dead = dead
-    ticket = sidecars.run(62)["n2"].health.ledger.open["token_refused", "n1"]
+    ticket = active(sidecars.run(62)["n2"], "token_refused", "n1")
     assert ticket.title == title
     assert sum(each.text.startswith(title) for each in problem_texts(sidecars.view("n2").health)) == 1
     assert ("snapshot was restored" in ticket.step) is title.startswith("All")
@@ -152,7 +147,7 @@ def test_a_token_that_all_servers_refuse_is_not_the_fault_of_one_host(refusing, 
 )
 def test_a_login_that_fails_asks_for_no_new_token(failure, title, step):
     sidecars = Sidecars().configure(refused_token="The login fails.", login_failure=failure)
-    ticket = sidecars.run(62)["n1"].health.ledger.open["token_refused", "n1"]
+    ticket = active(sidecars.run(62)["n1"], "token_refused", "n1")
     assert (ticket.title, ticket.step[: len(step)]) == (title, step)
     for node, story in sidecars.stories.items():
         sidecars.status[node], story.table.inputs.up["node"] = None, False
@@ -190,4 +185,4 @@ def test_a_ticket_about_the_disk_names_a_large_part_of_the_raft_data(free, log, 
     story = Story()
     story.sidecar = SidecarStatus(free_disk=free * 2**20, data_bytes={"snapshots": 2**20, "log": log * 2**20})
     story.run(62.0, leading(), *ALL, every=1.0)
-    assert texts(story)["disk_full_soon" if free else "disk_full"][1] == detail
+    assert texts(story)["disk_full_soon" if free else "disk_full"][1] == f"{detail} Writes still work."

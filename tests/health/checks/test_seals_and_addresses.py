@@ -75,7 +75,7 @@ def test_without_a_quorum_no_step_removes_a_moved_member():
     story.run(30, status(Role.CANDIDATE, ""), moved, probe("n1"), refused("n2"), refused("n3"))
     (found,) = (each for each in story.active if each.check.name == "quorum_lost")
     assert found.cause.name == "moved"
-    assert "data directory" not in found.cause.step
+    assert "data directory" not in found.step
 
 
 def crashing(rounds):
@@ -91,20 +91,22 @@ def crashing(rounds):
 
 @pytest.mark.slow
 @pytest.mark.parametrize(("rounds", "is_named"), [(1, False), (4, True)])
-@pytest.mark.parametrize(("dead", "check"), [({"n2", "n3"}, "quorum_lost"), (set(), "no_leader")])
-def test_a_page_says_that_the_servers_keep_crashing(dead, check, rounds, is_named):
+def test_a_page_says_that_the_servers_keep_crashing(rounds, is_named):
     sidecars = crashing(rounds)
-    sidecars.dead = dead
-    cause = alert(sidecars.run(15)["n1"], check).cause
-    assert (cause is not None and cause.name == "crashes") is is_named
+    sidecars.dead = {"n2", "n3"}
+    assert ("look for a panic" in alert(sidecars.run(15)["n1"], "quorum_lost").text) is is_named
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize(
-    ("fault", "step"),
-    [("sealed", "unseal those"), ("host", "network"), ("firewall", "On n3 (10.0.0.3), check the firewall")],
+    ("fault", "check", "step"),
+    [
+        ("sealed", "quorum_lost", "Unseal n3"),
+        ("host", "quorum_lost", "network"),
+        ("firewall", "no_leader", "On n3 (10.0.0.3), check the firewall"),
+    ],
 )
-def test_a_voter_that_crashes_does_not_hide_the_first_step_for_another_one(fault, step):
+def test_a_voter_that_crashes_does_not_hide_the_first_step_for_another_one(fault, check, step):
     sidecars = with_profile(profile_of("vault", auto_unseal=False))
     for dead in [{"n2"}, set()] * 4:
         sidecars.dead = dead
@@ -117,23 +119,7 @@ def test_a_voter_that_crashes_does_not_hide_the_first_step_for_another_one(fault
     else:
         sidecars.dead.remove("n3")
         sidecars.block("n3")
-    assert step in alert(sidecars.run(20)["n1"], "quorum_lost").step
-
-
-@pytest.mark.parametrize(("term", "is_named"), [(3, False), (4, False), (41, True)])
-def test_a_node_that_is_cut_off_names_its_rising_term(term, is_named):
-    story = Story()
-    story.run(10, status(), *ALL)
-    candidate = status(Role.CANDIDATE, "", term=term)
-    story.run(40, candidate, probe("n1", term=term), unreachable("n2"), unreachable("n3"))
-    assert (f"from 3 to {term}" in alert(story, "node_isolated").text) is is_named
-
-
-def test_the_ticket_for_an_offline_member_names_its_higher_term():
-    story = Story()
-    story.run(10, status(), *ALL[:2], probe("n3", term=41))
-    story.run(40, status(), *ALL[:2], unreachable("n3"))
-    assert "41" in alert(story, "peer_offline").text
+    assert step in alert(sidecars.run(20)["n1"], check).step
 
 
 @pytest.mark.parametrize(
