@@ -13,7 +13,7 @@ def alerts(sidecars):
 
 def raised(sidecars):
     """Return the alerts, and the problems that have none yet because they wait or are covered."""
-    problems = (each for story in running(sidecars) for each in story.health.ledger.open.values())
+    problems = (each for story in running(sidecars) for each in story.verdict().problems)
     return alerts(sidecars) | {each.key for each in problems if each.notifies}
 
 

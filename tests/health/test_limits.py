@@ -6,6 +6,9 @@ from raft_exporter import config
 from raft_exporter.cluster.evidence import WriteProbeState, WriteResult
 from raft_exporter.health.history.commit_times import CommitTimes
 from raft_exporter.health.inputs.limits import DEFAULT_LIMITS, Limits
+from raft_exporter.health.inputs.sidecar_status import SidecarStatus
+from raft_exporter.health.moment.writes import Work
+from tests.cluster.story import Story, leading, probe, status
 
 DAY = 86_400
 
@@ -35,10 +38,15 @@ def test_so_is_a_token(notice, lifetime, due):
     [(0.25, 0.3, True, True), (1, 0.8, True, False), (0.25, 0.6, False, True), (1, 1.5, False, False)],
 )
 def test_a_probe_is_slow_above_the_limit_or_above_twice_that_through_a_follower(limit, took, leads, is_slow):
-    state = WriteProbeState(WriteResult.WORKED, worked=0, took=took)
-    probes = [VoterProbe.of(state, 0, leads=leads, is_out=False)]
-    assert counted(probes, 1, limits=Limits(slow_write=limit)).are_slow is is_slow
-    assert counted(probes, 1).are_slow is not is_slow
+    def work(limits):
+        story = Story()
+        probed = WriteProbeState(WriteResult.WORKED, worked=0, took=took)
+        story.sidecar = SidecarStatus(write_probe=probed, limits=limits)
+        story.run(3, leading() if leads else status(), probe("n1"), probe("n2"), probe("n3"))
+        return story.verdict().moment.writes.work
+
+    expected = (Work.SLOW, Work.GOOD) if is_slow else (Work.GOOD, Work.SLOW)
+    assert (work(Limits(slow_write=limit)), work(DEFAULT_LIMITS)) == expected
 
 
 @pytest.mark.parametrize(

@@ -35,12 +35,16 @@ def repair(sidecars):
     return set_free_disk(sidecars, 100 * GIB)
 
 
+def open_problems(story):
+    return {each.key: each for each in story.active}
+
+
 def assert_open(sidecars, key, seconds):
     for _ in range(seconds):
         running = [sidecars[node] for node in sidecars.run(1).stories.keys() - sidecars.stopped]
         series = (story.series.get(key) for story in running)
         assert [each.resolution for each in series if each and "work" in each.resolution] == []
-        assert any(key in story.health.ledger.open for story in running)
+        assert any(key in open_problems(story) for story in running)
         if sidecars.dead and len(sidecars.stories) == 3:
             assert sidecars.released() <= sidecars.dead
 
@@ -55,8 +59,9 @@ def restart_sidecar(sidecars, node, key, seconds, *, store):
     sidecars.stopped, evidence = {node}, sidecars.evidence[node]
     assert_open(sidecars, key, seconds)
     sidecars.dead, sidecars.evidence[node] = set(), []
-    assert_open(sidecars.restart(node, store=store), key, 12)
-    sidecars.evidence[node] = evidence
+    sidecars.restart(node, store=store).run(12).evidence[node] = evidence
+    assert any(key in story.series for story in sidecars.stories.values())
+    sidecars.run(3)
 
 
 def lose_api(sidecars, node, key, seconds, **_):
@@ -74,28 +79,28 @@ def test_a_reboot_repairs_nothing(fault):
     reboot(sidecars, "n3", fault(sidecars))
 
 
-@pytest.mark.parametrize("fault", FAULTS[:2])
-def test_a_voter_that_is_down_does_not_forward(fault):
+@pytest.mark.parametrize(("fault", "writes"), [(close_leaders_port, None), (break_forwarding, False)])
+def test_a_voter_that_is_down_does_not_forward(fault, writes):
     sidecars = waiting(300.0)
     fault(sidecars)
     sidecars.dead = sidecars.stopped = {"n3"}
-    assert sidecars.run(40).answers() == {("n1", False, "leader_unresponsive n1")}
+    assert sidecars.run(40).answers() == {("n1", writes, "leader_unresponsive n1")}
     assert repair(sidecars).run(8).answers() == {("n1", True)}
 
 
-def test_without_the_followers_sidecars_the_page_is_unverified():
+def test_the_page_stays_without_the_followers_sidecars():
     sidecars = waiting(300.0)
     close_leaders_port(sidecars)
     sidecars.stopped = {"n2", "n3"}
-    assert sidecars.run(20)["n1"].health.ledger.open[PAGE].phase is Phase.UNVERIFIED
+    assert PAGE in open_problems(sidecars.run(70)["n1"])
 
 
-def test_the_ticket_of_a_host_ends_after_the_restart_time():
+def test_the_ticket_of_a_host_that_is_down_is_unverified():
     sidecars = waiting(30.0)
     fill_disk(sidecars)
     sidecars.dead = sidecars.stopped = {"n3"}
     assert_open(sidecars, TICKET, 30)
-    assert TICKET not in sidecars.run(10)["n1"].health.ledger.open
+    assert open_problems(sidecars["n1"])[TICKET].phase is Phase.UNVERIFIED
 
 
 def test_a_new_sidecar_cannot_tell_that_a_disk_has_stopped_filling():

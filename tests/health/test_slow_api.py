@@ -19,7 +19,7 @@ def slow(sidecars, *nodes, answers=LATE):
 
 
 def problems(sidecars):
-    return {name for story in sidecars.stories.values() for name, _ in story.health.findings.firing}
+    return {each.check.name for story in sidecars.stories.values() for each in story.active}
 
 
 @pytest.mark.slow
@@ -36,9 +36,8 @@ def test_apis_that_stop_answering_still_page():
     assert "writes_unknown" in problems(slow(sidecars, answers=None).run(65))
 
 
-def test_late_answers_allow_no_restart_and_no_ok():
-    sidecars = slow(Sidecars(writes=True).run(30)).run(20)
-    assert (sidecars.released(), sidecars.statuses()) == (set(), {"unknown"})
+def test_late_answers_are_not_ok():
+    assert slow(Sidecars().run(30)).run(65).statuses() == {"warning"}
 
 
 def test_a_report_has_no_role_or_leader_from_a_late_answer_and_the_true_age_of_the_log():

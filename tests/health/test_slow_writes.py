@@ -12,13 +12,12 @@ from raft_exporter.cluster.evidence import (
     RequestServed,
     Timed,
     Timer,
-    WriteProbeState,
     WriteResult,
 )
 from raft_exporter.health.alert_timers import TICKET_WAIT
-from raft_exporter.health.history import slow_writes
-from raft_exporter.health.history.trends import Trends
 from raft_exporter.health.inputs.durations import briefly
+from raft_exporter.health.moment.writes import Work
+from raft_exporter.health.problems import of_repetitions
 from tests.health.alerts.raised import firing
 from tests.health.probing import alerts, raised, with_writes_of
 from tests.health.sidecars import ProbingSidecars
@@ -35,7 +34,7 @@ def test_a_latency_has_two_digits(seconds, text):
 
 
 def ticket(sidecars, node="n2"):
-    return sidecars[node].health.ledger.open[TICKET]
+    return next(each for each in sidecars[node].active if each.key == TICKET)
 
 
 @pytest.mark.slow
@@ -51,35 +50,18 @@ def test_slow_writes_open_one_ticket_with_the_present_and_the_usual_latency():
     assert ticket(sidecars).text.startswith("A write took 3 s, usually 1 ms. Writes are quick at the moment.")
 
 
-@pytest.mark.parametrize(
-    ("leaders", "followers", "are_slow"),
-    [
-        (0.33, (0.63, 0.63), False),  # a healthy cluster that spans regions
-        (0.8, (0.02, 0.02), False),
-        (0.8, (0.1, 1.4), True),
-        (None, (0.9, 3.0), False),
-        (None, (1.1, 3.0), True),
-    ],
-)
-def test_writes_are_slow_if_the_leaders_probe_and_the_median_one_are(leaders, followers, are_slow):
-    probes = [
-        VoterProbe.of(WriteProbeState(WriteResult.WORKED, took=took), 0.0, leads=not number, is_out=False)
-        for number, took in enumerate((leaders, *followers))
-    ]
-    assert counted(probes, 3).are_slow is are_slow
-
-
 def test_one_slow_probe_is_no_slow_cluster():
     sidecars = ProbingSidecars()
     sidecars.results = {"n2": None}
-    writes = sidecars.run(3)["n1"].health.writes.latest
-    assert (writes.state, writes.latency) == (WriteState.GOOD, 0.0)
+    verdict = sidecars.run(3)["n1"].verdict()
+    assert (verdict.moment.writes.work, verdict.latency) == (Work.GOOD, 0.0)
 
 
 @pytest.fixture
 def sooner(monkeypatch):
     """Ten slow seconds open the ticket, so that a test need not play ninety."""
-    monkeypatch.setattr(slow_writes, "SLOW_FOR", 10.0)
+    monkeypatch.setattr(of_repetitions, "_SLOW_FOR", 10)
+    monkeypatch.setattr(of_repetitions, "_STILL_SLOW_FOR", 5)
 
 
 @pytest.mark.slow
@@ -157,23 +139,14 @@ def test_a_leader_that_answers_again_is_not_ok_before_a_probe_works():
 
 @pytest.mark.slow
 def test_a_ticket_that_is_not_sent_yet_gives_way_to_the_page():
-    sidecars = with_writes_of(1.5).run(97)
-    assert (raised(sidecars), alerts(sidecars)) == ({TICKET}, set())
+    sidecars = with_writes_of(1.5).run(88)
+    assert alerts(sidecars) == set()
     sidecars.frozen = {"n1"}
     assert alerts(sidecars.run(18)) == {STALLED}
     sidecars.frozen = set()
     for _ in range(20 + int(TICKET_WAIT)):
         assert alerts(with_writes_of(0, sidecars).run(1)) <= {STALLED}
-    assert TICKET not in sidecars["n2"].health.findings.firing
-
-
-@pytest.mark.usefixtures("sooner")
-def test_a_sidecar_that_has_lost_the_leaders_report_can_not_tell():
-    sidecars = with_writes_of(1.5).run(20)
-    sidecars.deaf = {("n2", "n1"), ("n2", "n3")}
-    findings = sidecars.run(10)["n2"].health.findings
-    assert TICKET not in findings.firing
-    assert "commit_slow" in findings.cant_tell.checks
+    assert TICKET not in raised(sidecars)
 
 
 def measuring(store, *, round_trip=0.001, busy=0.1):
@@ -244,15 +217,6 @@ def test_the_page_about_writes_that_succeed_too_late_has_the_latency_and_the_pla
     assert page.title.startswith("Writes are blocked.")
 
 
-def test_the_page_about_recurring_interruptions_has_that_latency_too(monkeypatch):
-    sidecars = ProbingSidecars()
-    sidecars.write_takes = 7.0
-    sidecars.run(30)
-    monkeypatch.setattr(Trends, "recurring_since", 10.0)
-    page = sidecars.run(3)["n2"].health.findings.firing["no_leader", ""]
-    assert (page.cause.name, page.detail) == ("recurring", "A write takes 7 s.")
-
-
 @pytest.mark.usefixtures("sooner")
 def test_reports_without_step_times_name_no_place():
     sidecars = with_writes_of(1.5)
@@ -262,12 +226,12 @@ def test_reports_without_step_times_name_no_place():
 
 
 @pytest.mark.usefixtures("sooner")
-def test_a_sidecar_that_only_relays_the_ticket_names_the_leader():
+def test_a_new_sidecar_names_the_place_too():
     sidecars = with_writes_of(1.5)
     sidecars.evidence = {"n1": SLOW, "n2": QUICK, "n3": QUICK}
     sidecars.run(18).restart("n3").run(4)
     (problem,) = sidecars["n3"].verdict().problems
-    assert (problem.own, problem.title) == (False, "Writes are slow. The leader n1 has a slow disk.")
+    assert problem.title == "Writes are slow. The leader n1 has a slow disk."
 
 
 @pytest.mark.usefixtures("sooner")

@@ -94,10 +94,10 @@ def failed_in_gossip(inputs: CheckInput) -> list[str]:
 
     If gossip regards all other members as failed, and there are at least two, the fault is at this node. The
     result is then this node. The result is empty while gossip may still be looking for a member that has just
-    returned.
+    returned. The last opinion of a running node holds while its API is silent.
     """
     state, own = inputs.state, inputs.state.own
-    if own is None or inputs.status is None or not state.node.opinion.failed_in_gossip:
+    if own is None or own.server.id in inputs.failing or not state.node.opinion.failed_in_gossip:
         return []
     others = {
         peer for peer, member in state.members.items() if member is not own and peer not in inputs.failing

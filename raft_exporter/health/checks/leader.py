@@ -24,10 +24,6 @@ from raft_exporter.health.inputs.signs import MEANINGS, Failure
 from raft_exporter.health.inputs.templates import IF_SAFE
 from raft_exporter.health.write_sentences import WriteEffect
 
-FAILOVER: Final = 40.0
-"""Seconds for which the write probes can fail without a page. A failover can take about 30 s."""
-
-
 _SEE_LOGS: Final = "Run raft-exporter doctor on each voter to see their logs."
 
 NOT_ACTIVE: Final = Cause(

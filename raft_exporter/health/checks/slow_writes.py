@@ -34,7 +34,7 @@ _ROUND_TRIPS: Final = 2
 _BUSY: Final = 0.5
 """The share of time from which one of Raft's threads counts as busy."""
 
-_COMMITS_SLOW_FOR: Final = 150.0
+COMMITS_SLOW_FOR: Final = 150.0
 """Seconds for which the commit times must be slow. A burst of one minute can look slow for 140 s."""
 
 _FIND_USER: Final = "Look for another program that uses the disk, or for a throttled volume."
@@ -207,7 +207,7 @@ COMMIT_SLOW: Final = HealthCheck(
     alert="RaftCommitSlow",
     severity=Severity.WARNING,
     restart=Restart.ANY,
-    raise_after=seconds(_COMMITS_SLOW_FOR),
+    raise_after=seconds(COMMITS_SLOW_FOR),
     summary="",
     stated_effect=WriteEffect.SLOW,
     solved="Writes were slow.",

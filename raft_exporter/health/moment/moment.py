@@ -1,5 +1,6 @@
 """What one second of the log says: whether writes work, and which members and links fail."""
 
+from collections import Counter
 from collections.abc import Mapping, Set
 from typing import NamedTuple
 
@@ -7,11 +8,12 @@ from raft_exporter.cluster.observation import Position, Probe, Sight, Symptom
 from raft_exporter.cluster.observation_log import Row
 from raft_exporter.cluster.quorum import majority
 from raft_exporter.cluster.roster import FAULT_TOLERANT
+from raft_exporter.health.checks.causes import EMPTIED, SEALED
 from raft_exporter.health.moment.elections import can_elect, failed_links, is_at_risk, unusable_links
 from raft_exporter.health.moment.faults import MemberFault, fault_of, leader_of, sight_of
 from raft_exporter.health.moment.link_diagnosis import DirectedLink, LinkDiagnosis
 from raft_exporter.health.moment.witnesses import Witnesses
-from raft_exporter.health.moment.writes import DOUBTS, Obstacle, Work, WriteStatus, writes_of
+from raft_exporter.health.moment.writes import DOUBTS, WORKED, Obstacle, Work, WriteStatus, writes_of
 
 
 class ClusterMoment(NamedTuple):
@@ -55,6 +57,11 @@ class ClusterMoment(NamedTuple):
         return {seen.probe for seen in self.witnesses.seen.values()} - {Probe.NONE}
 
     @property
+    def lacks_probes(self) -> bool:
+        """Whether the write probe is on, but has no result at any sidecar."""
+        return not self.probes and any(sign == "probe_refused" for _, sign in self.witnesses.signs)
+
+    @property
     def is_in_doubt(self) -> bool:
         """Whether the sidecars lack what would show that writes work."""
         return self.writes.obstacle in DOUBTS
@@ -62,8 +69,14 @@ class ClusterMoment(NamedTuple):
     @property
     def is_at_risk(self) -> bool:
         """Whether the cluster should tolerate a failure, and does not."""
-        is_weakened = bool(self.faults or self.broken) and len(self.seats) >= FAULT_TOLERANT
-        return is_weakened and is_at_risk(self.witnesses.voters, self.faults.keys(), self.broken)
+        is_weakened = bool(self.broken) or not self.faults.keys().isdisjoint(self.seats)
+        if not is_weakened or len(self.seats) < FAULT_TOLERANT:
+            return False
+        return is_at_risk(self.witnesses.voters, {*self.faults, *self.witnesses.out_of_service}, self.broken)
+
+    def is_unheard(self, peer: str) -> bool:
+        """Return whether a member's sidecar has had no sign of work from it, so that it may hang."""
+        return (peer, "unheard") in self.witnesses.signs
 
 
 def assess(row: Row) -> ClusterMoment:
@@ -71,7 +84,10 @@ def assess(row: Row) -> ClusterMoment:
     witnesses = Witnesses(row)
     sights = {peer: sight_of(peer, witnesses) for peer in witnesses.members}
     sights |= dict.fromkeys(_still_follow(witnesses, sights), Sight.WELL)
+    sights |= dict.fromkeys(_still_stalled(witnesses, sights), Sight.STALLED)
     leader, links = leader_of(witnesses, sights), failed_links(witnesses, sights)
+    if leader == "":
+        leader = _written_through(witnesses, sights)
     found = ((peer, fault_of(peer, sight, leader, witnesses, links)) for peer, sight in sights.items())
     faults = {peer: fault for peer, fault in found if fault}
     writes = writes_of(witnesses, leader, faults, links)
@@ -93,9 +109,37 @@ def _still_follow(witnesses: Witnesses, sights: Mapping[str, Sight]) -> list[str
     return silent if leads and not can_elect(witnesses.voters, set(silent)) else []
 
 
+def _still_stalled(witnesses: Witnesses, sights: Mapping[str, Sight]) -> list[str]:
+    """Return the stalled members whose new sidecars call them well, because they have missed the stall."""
+    return [
+        peer
+        for peer, sight in sights.items()
+        if sight is Sight.WELL
+        and (peer, "unheard") in witnesses.signs
+        and any(view.sight is Sight.STALLED for view in witnesses.views_of(peer).values())
+    ]
+
+
+def _written_through(witnesses: Witnesses, sights: Mapping[str, Sight]) -> str:
+    """Return the running leader that most voters name while their write probes work, or an empty text.
+
+    That outweighs the word of the leader's own sidecar, whose source can be wrong.
+    """
+    voters = (seen for node, seen in witnesses.seen.items() if node in witnesses.voters)
+    named = Counter(seen.leader or "" for seen in voters if seen.probe in WORKED)
+    of_most = (peer for peer, count in named.items() if count >= majority(len(witnesses.voters)))
+    return next((peer for peer in of_most if sights.get(peer) is Sight.WELL), "")
+
+
 def _hears_most(witnesses: Witnesses) -> bool:
-    voters = witnesses.voters
-    return bool(voters) and len(set(voters) - witnesses.seen.keys()) < majority(len(voters))
+    silent = set(witnesses.voters) - witnesses.seen.keys()
+    may_work = sum(not _is_known_out(voter, witnesses) for voter in silent)
+    return bool(witnesses.voters) and may_work < majority(len(witnesses.voters))
+
+
+def _is_known_out(peer: str, witnesses: Witnesses) -> bool:
+    """A sidecar beside a sealed or empty server may lack an id. It shares no observations, but answers."""
+    return any(view.cause in {SEALED.name, EMPTIED.name} for view in witnesses.views_of(peer).values())
 
 
 def _is_proven(witnesses: Witnesses, writes: WriteStatus) -> bool:

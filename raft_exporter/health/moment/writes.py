@@ -8,7 +8,7 @@ from enum import StrEnum, auto
 from typing import Final, NamedTuple
 
 from raft_exporter.cluster.evidence import Sign
-from raft_exporter.cluster.observation import UNNAMED, Probe, Symptom
+from raft_exporter.cluster.observation import UNNAMED, Probe, SeenMember, Symptom
 from raft_exporter.cluster.quorum import majority
 from raft_exporter.health.checks.leader import REFUSES_CLIENTS
 from raft_exporter.health.moment.elections import can_elect
@@ -68,7 +68,7 @@ class WriteStatus(NamedTuple):
     """Nothing speaks against working writes, but no sidecar would notice if the leader hung."""
 
 
-_WORKED: Final = {Probe.QUICK, Probe.SLOW}
+WORKED: Final = {Probe.QUICK, Probe.SLOW}
 _FAILED: Final = {Probe.FAILS, Probe.LATE}
 _OF_LEADER: Final = {Kind.FROZEN: Obstacle.LEADER_FROZEN, Kind.STALLED: Obstacle.LEADER_STALLED}
 
@@ -85,10 +85,12 @@ def writes_of(
     probes = {node: probe for node, probe in probes.items() if probe is not Probe.NONE}
     if obstacle := _in_raft(witnesses, leader, faults) or _at_leader(witnesses, leader or "", probes):
         return WriteStatus(Work.BLOCKED, obstacle)
+    if _most_cannot_forward(witnesses, leader, serving):
+        return WriteStatus(Work.BLOCKED, Obstacle.NOT_FORWARDED)
     measured = _measured(probes, leader, serving)
     if obstacle := _on_the_way(witnesses, leader or "", links):
         # The leader's own probe works even if no client reaches the leader.
-        is_forwarded = any(probe in _WORKED for node, probe in probes.items() if node != leader)
+        is_forwarded = any(probe in WORKED for node, probe in probes.items() if node != leader)
         is_known = measured is not None and (is_forwarded or measured.work is Work.BLOCKED)
         return WriteStatus(measured.work if measured and is_known else Work.UNKNOWN, obstacle)
     return measured or _unmeasured(witnesses, leader)
@@ -112,11 +114,11 @@ def _in_raft(witnesses: Witnesses, leader: str | None, faults: Mapping[str, Memb
 
 def _at_leader(witnesses: Witnesses, leader: str, probes: Mapping[str, Probe]) -> Obstacle | None:
     """Return what blocks writes, although Raft has a leader and a quorum."""
-    voters = set(witnesses.voters)
-    if len(voters.intersection(witnesses.showing(Sign.EXPIRED))) >= majority(len(voters)):
+    voters = witnesses.voters
+    if sum(witnesses.last_showed(voter, Sign.EXPIRED) for voter in voters) >= majority(len(voters)):
         return Obstacle.MOST_EXPIRED  # the probes still work, because they keep their connections
     # What a silent sidecar last saw still holds, until a write shows its end.
-    has_worked = not _WORKED.isdisjoint(probes.values()) or bool(witnesses.showing(Symptom.COMMITS))
+    has_worked = not WORKED.isdisjoint(probes.values()) or bool(witnesses.showing(Symptom.COMMITS))
     if leader in witnesses.seen or not has_worked:
         is_only_slow = Probe.LATE in probes.values()  # any request can wait behind such writes
         has_api = not witnesses.last_showed(leader, Symptom.API_LOST)
@@ -126,15 +128,24 @@ def _at_leader(witnesses: Witnesses, leader: str, probes: Mapping[str, Probe]) -
             return Obstacle.NOT_APPLYING
         if witnesses.last_showed(leader, Symptom.NOT_COMMITTING):
             return Obstacle.NOT_COMMITTING
-    if 2 * len(voters.intersection(witnesses.showing(Sign.REQUESTS_FAIL))) >= len(voters):
-        return Obstacle.NOT_FORWARDED
     return None
+
+
+def _most_cannot_forward(witnesses: Witnesses, leader: str | None, serving: list[str]) -> bool:
+    """Return whether requests fail at half of the voters that answer their clients.
+
+    A follower that stops, or whose sidecar or API goes silent, does not repair the others.
+    """
+    blind = witnesses.showing(Symptom.API_LOST)
+    followers = [peer for peer in serving if peer != leader and peer not in blind]
+    failing = sum(witnesses.last_showed(peer, Sign.REQUESTS_FAIL) for peer in followers)
+    return failing > 0 and 2 * failing >= len(followers) + (leader in serving)
 
 
 def _on_the_way(witnesses: Witnesses, leader: str, links: LinkDiagnosis) -> Obstacle | None:
     """Return what keeps new connections from the leader. Those that are open may still carry writes."""
     followers = (links.running & set(witnesses.voters)) - {leader}
-    if 2 * sum((follower, leader) in links.failed for follower in followers) > len(followers):
+    if 2 * sum(_cannot_connect(each, leader, witnesses, links) for each in followers) > len(followers):
         return Obstacle.LEADER_UNREACHABLE
     if (leader, Symptom.FAILED_IN_GOSSIP) in witnesses.signs:
         return Obstacle.LEADER_FAILED_IN_GOSSIP
@@ -143,6 +154,13 @@ def _on_the_way(witnesses: Witnesses, leader: str, links: LinkDiagnosis) -> Obst
     if leader in witnesses.showing(Symptom.NOT_SERVING) and leader in witnesses.showing(Symptom.API_LOST):
         return Obstacle.LEADER_API_DOWN
     return None
+
+
+def _cannot_connect(follower: str, leader: str, witnesses: Witnesses, links: LinkDiagnosis) -> bool:
+    """What the silent sidecar of a follower last saw still holds."""
+    if follower in witnesses.seen or follower not in witnesses.row:
+        return (follower, leader) in links.failed
+    return witnesses.row[follower].seen.members.get(leader, SeenMember()).refuses_probes
 
 
 def _measured(probes: Mapping[str, Probe], leader: str | None, serving: list[str]) -> WriteStatus | None:
@@ -160,7 +178,7 @@ def _measured(probes: Mapping[str, Probe], leader: str | None, serving: list[str
     # Without the leader's own probe, a cluster that spans regions would look slow.
     is_slow = 2 * sum(probe is not Probe.QUICK for probe in probes.values()) > len(probes)
     is_slow &= probes.get(leader or "") is not Probe.QUICK
-    is_hesitating = 2 * sum(probe not in _WORKED for probe in probes.values()) > len(probes)
+    is_hesitating = 2 * sum(probe not in WORKED for probe in probes.values()) > len(probes)
     return WriteStatus(Work.SLOW if is_slow else Work.GOOD, is_hesitating=is_hesitating)
 
 

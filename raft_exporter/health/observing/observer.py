@@ -12,6 +12,7 @@ from raft_exporter.cluster.observation import (
     SignAt,
     Symptom,
 )
+from raft_exporter.cluster.states import NEVER
 from raft_exporter.health.checks.check import CheckInput
 from raft_exporter.health.checks.connections import failed_in_gossip
 from raft_exporter.health.checks.large_packets import losing_packets
@@ -36,7 +37,9 @@ def observe(inputs: CheckInput, own: str) -> SidecarObservation:
     """Return what the sidecar of the node ``own`` sees, without the fields that the pipeline adds."""
     state, sidecar, leader = inputs.state, inputs.sidecar, _leader(inputs)
     is_outside = state.was_removed or state.identities.is_outsider or inputs.is_never_initialized
-    overrides = all_overrides(state, inputs.now)
+    overridden = {each.peer for each in all_overrides(state, inputs.now) if not each.until_online}
+    if sidecar.introduction.is_muted:  # without its node's id, a sidecar gets no overrides
+        overridden.add(own)
     quick = sidecar.limits.slow_write if leader == own else sidecar.limits.slow_forwarded_write
     cause = why_blind(inputs).cause
     return SidecarObservation(
@@ -46,7 +49,7 @@ def observe(inputs: CheckInput, own: str) -> SidecarObservation:
         probe=_rating(sidecar.write_probe, quick),
         signs=frozenset((*_signs(inputs, own), *_own_symptoms(inputs, own), *_symptoms_of_others(inputs))),
         why_blind=cause.name if cause else "",
-        overridden=frozenset(each.peer for each in overrides if not each.until_online),
+        overridden=frozenset(overridden),
         in_maintenance=in_maintenance(state, inputs.now),
         settings=ObservedSettings(
             state.thresholds.no_leader_after,
@@ -90,11 +93,13 @@ def _own_symptoms(inputs: CheckInput, own: str) -> Iterator[SignAt]:
     leads, is_sealed = state.role(now) is Role.LEADER, state.is_own_node_sealed(now)
     stores = state.own is not None and stores_entries(state.own, inputs.trends.log, now)
     waiting = (status.last_log_index or 0) - status.commit_index if status and status.commit_index else 0
+    answers_late = node.is_late and state.node_up(now)
+    probe, committed_at = sidecar.write_probe, min(node.committed_at, node.applied_at)
     symptoms = {
         Symptom.COMMITS: _has_committed(inputs),
         Symptom.SEALED: is_sealed,
         Symptom.NEEDS_KEYS: is_sealed and sidecar.auto_unseal is False and not sidecar.has_not_joined,
-        Symptom.API_LOST: state.is_api_down or bool(sidecar.refused_token),
+        Symptom.API_LOST: (state.is_api_down and not answers_late) or bool(sidecar.refused_token),
         Symptom.NOT_FOLLOWING: inputs.voter_input.is_leaderless and not stores,
         Symptom.NOT_SERVING: _is_not_serving(inputs),
         Symptom.NOT_COMMITTING: leads and waiting > 0 and now - node.committed_at >= STUCK_AFTER,
@@ -102,6 +107,8 @@ def _own_symptoms(inputs: CheckInput, own: str) -> Iterator[SignAt]:
         Symptom.SLOW_COMMITS: leads and bool(inputs.trends.slow_commits),
         Symptom.FULL_DISK: sidecar.disk_is_full,
         Symptom.CANNOT_FORWARD: state.recent_opinion(now).cannot_forward,
+        "probe_refused": probe is not None and probe.result is WriteResult.CANT_TELL,
+        "unheard": state.own is not None and max(state.own.main_loop_heard_at, committed_at) == NEVER,
     }
     return ((own, symptom) for symptom, is_seen in symptoms.items() if is_seen)
 

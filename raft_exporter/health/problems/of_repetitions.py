@@ -13,18 +13,24 @@ from raft_exporter.cluster.observation_log import WINDOW
 from raft_exporter.health.alert_timers import TICKET_WAIT
 from raft_exporter.health.alerts.gravity import Gravity
 from raft_exporter.health.checks.members import LEADER_UNSTABLE, LEADERS_STOP, PEER_FLAPPING
-from raft_exporter.health.checks.slow_writes import COMMIT_SLOW, UNSTEADY
-from raft_exporter.health.moment.faults import crashes_of
+from raft_exporter.health.checks.slow_writes import COMMIT_SLOW, COMMITS_SLOW_FOR, UNSTEADY
+from raft_exporter.health.moment.faults import Kind, crashes_of
 from raft_exporter.health.moment.moment import ClusterMoment
 from raft_exporter.health.moment.writes import Work
 from raft_exporter.health.observing.observer import NOTICED_AFTER
-from raft_exporter.health.past import Past, Topic
+from raft_exporter.health.past import Past, TimeSpan, Topic, Trace, kind_topic
 from raft_exporter.health.problems.present import PresentProblem
 
 _CALM: Final = 240
 """Seconds without a repetition after which a problem ends. Its alert lasts a minute longer."""
 _AFTER_PAGE: Final = 10
 """Seconds after a page that still belong to its outage."""
+_OFFLINE: Final = Topic.STOPPED, kind_topic(Kind.FROZEN), kind_topic(Kind.STALLED)
+_SLOW_FOR: Final = 90
+_STILL_SLOW_FOR: Final = 50
+"""The slow seconds in three minutes that open the ticket, and those that keep it open."""
+_BAD_FOR: Final = 180
+"""The slow or blocked seconds in 15 minutes that open the ticket."""
 
 
 def find(moment: ClusterMoment, past: Past) -> Iterator[PresentProblem]:
@@ -40,9 +46,9 @@ def _slow_writes(moment: ClusterMoment, past: Past, since: float) -> Iterator[Pr
     slow = past.of(Work.SLOW).since(since).last(180)
     bad = past.of(Topic.BAD).earlier(NOTICED_AFTER).since(since)
     commits = past.of(Symptom.SLOW_COMMITS, moment.leader or "").since(since).lasted
-    is_unsteady = bad.total >= 180 and bad.calm < _CALM
-    if is_unsteady or slow.total >= 50 or commits:
-        is_steady = (slow.total >= 90 and slow.calm < TICKET_WAIT) or commits >= 150
+    is_unsteady = bad.total >= _BAD_FOR and bad.calm < _CALM
+    if is_unsteady or slow.total >= _STILL_SLOW_FOR or commits:
+        is_steady = (slow.total >= _SLOW_FOR and slow.calm < TICKET_WAIT) or commits >= COMMITS_SLOW_FOR
         is_due = is_steady or (is_unsteady and bad.calm < TICKET_WAIT)
         since, cause = min(bad.start, past.now - commits), None if is_steady else UNSTEADY
         yield PresentProblem(
@@ -50,12 +56,18 @@ def _slow_writes(moment: ClusterMoment, past: Past, since: float) -> Iterator[Pr
         )
 
 
-def _changing_leaders(moment: ClusterMoment, past: Past, since: float) -> Iterator[PresentProblem]:
-    """A rolling restart can change the leader once for each voter."""
+def leader_changes(moment: ClusterMoment, past: Past, since: float) -> Trace:
+    """Return the moments after ``since`` at which another member has become the leader."""
     terms = sorted(
         (span.start, peer) for peer in moment.sights for span in past.of(Topic.LEADS, peer).since(since).spans
     )
-    changes = [next(same)[0] for _, same in groupby(terms, lambda term: term[1])][1:]
+    starts = [next(same)[0] for _, same in groupby(terms, lambda term: term[1])]
+    return Trace(tuple(TimeSpan(start, start) for start in starts[1:]), past.now)
+
+
+def _changing_leaders(moment: ClusterMoment, past: Past, since: float) -> Iterator[PresentProblem]:
+    """A rolling restart can change the leader once for each voter."""
+    changes = [span.start for span in leader_changes(moment, past, since).spans]
     if len(changes) > len(moment.seats):
         found_at = changes[len(moment.seats)]
         # The servers that went offline are the cause, if their stops explain most of the changes.
@@ -76,7 +88,7 @@ def _changing_leaders(moment: ClusterMoment, past: Past, since: float) -> Iterat
 def _crashes(moment: ClusterMoment, past: Past, since: float) -> Iterator[PresentProblem]:
     for peer in moment.sights:
         if crashes_of(moment.witnesses.views_of(peer).values()) is not Crashes.RARELY:
-            stops = past.of(Topic.STOPPED, peer).since(since)
-            is_due = len(stops.spans) >= (2 if past.of(Topic.PAGED).calm < WINDOW else 1)
-            began, due_in = min(stops.start, past.now), 0 if is_due else inf
+            stops = [span.start for topic in _OFFLINE for span in past.of(topic, peer).since(since).spans]
+            is_due = len(stops) >= (2 if past.of(Topic.PAGED).calm < WINDOW else 1)
+            began, due_in = min(stops, default=past.now), 0 if is_due else inf
             yield PresentProblem(f"crashes of {peer}", PEER_FLAPPING, Gravity.WORK, began, due_in, peer)

@@ -1,10 +1,13 @@
 """The one problem about writes: they are blocked, may stop, keep stopping, or can't be checked."""
 
 from collections.abc import Iterator
+from itertools import pairwise
 from math import inf
 from typing import Final, NamedTuple
 
 from raft_exporter.cluster.observation import UNNAMED, Symptom
+from raft_exporter.cluster.observation_log import WINDOW
+from raft_exporter.health.alert_timers import HELD
 from raft_exporter.health.alerts.gravity import Gravity
 from raft_exporter.health.checks import connections, leader, writes_unknown
 from raft_exporter.health.checks.check import Cause, HealthCheck, Subject
@@ -17,7 +20,8 @@ from raft_exporter.health.moment.witnesses import most_common
 from raft_exporter.health.moment.writes import DOUBTS, WORKING, Obstacle, Work
 from raft_exporter.health.observing.observer import COMMIT_COUNTS, NOTICED_AFTER, STUCK_AFTER
 from raft_exporter.health.outages import BETWEEN_OUTAGES, last_outage
-from raft_exporter.health.past import STEADY, Past, Topic
+from raft_exporter.health.past import STEADY, Past, Topic, Trace
+from raft_exporter.health.problems.of_repetitions import leader_changes
 from raft_exporter.health.problems.present import WRITES, PresentProblem, cause_named
 
 _ANY_OUTAGE: Final = 35
@@ -26,6 +30,13 @@ _ANY_DOUBT: Final = 60 - COMMIT_COUNTS
 """Seconds after which it pages that nothing shows whether writes work: a minute after the last commit."""
 CONFIRMED: Final = 2
 """Seconds for which an obstacle must last in any case, because the observations arrive in any order."""
+_MUCH_BLOCKED: Final = 270
+"""Seconds of the last 15 minutes for which short outages may block writes in total."""
+_MOST_RESTARTS: Final = 5
+"""The most changes of the leader that a rolling restart explains, even in a larger cluster."""
+_SHORT_TERM: Final = 5
+_SHORT_TERMS_FOR: Final = 20
+"""It pages if no leader lasts ``_SHORT_TERM`` seconds for so many seconds."""
 
 
 class _Row(NamedTuple):
@@ -46,7 +57,7 @@ _ROWS: Final = {
     Obstacle.NOT_SERVING: _Row(LEADER_UNRESPONSIVE, 10 - NOTICED_AFTER),
     Obstacle.NOT_APPLYING: _Row(APPLY_STALLED, 30 - STUCK_AFTER),
     Obstacle.NOT_COMMITTING: _Row(LEADER_UNRESPONSIVE, 40 - STUCK_AFTER, cause=leader.NO_COMMITS),
-    Obstacle.NOT_FORWARDED: _Row(LEADER_UNRESPONSIVE, 25, cause=connections.NOT_FORWARDED),
+    Obstacle.NOT_FORWARDED: _Row(LEADER_UNRESPONSIVE, 25),
     Obstacle.LEADER_UNREACHABLE: _Row(LEADER_UNRESPONSIVE, 6, 0.55, connections.PORT_OF_LEADER),
     Obstacle.LEADER_FAILED_IN_GOSSIP: _Row(LEADER_UNRESPONSIVE, 10, cause=connections.GOSSIP_OF_LEADER),
     Obstacle.LEADER_REFUSES_CLIENTS: _Row(LEADER_UNRESPONSIVE, 10),
@@ -63,9 +74,8 @@ def find(moment: ClusterMoment, past: Past) -> Iterator[PresentProblem]:
     """Yield the problem about writes, if there is one."""
     obstacle = moment.writes.obstacle
     problem = _of_obstacle(obstacle, moment, past) if obstacle else None
-    if not (problem and problem.is_due) and _keep_stopping(moment, past):
-        pauses = past.of(Topic.INTERRUPTED)
-        since, due_in = pauses.episode(120).start, 0 if pauses.calm == 0 else inf
+    if not (problem and problem.is_due) and (stops := _recurring_stops(moment, past)):
+        since, due_in = stops.episode(120).start, 0 if stops.calm == 0 else inf
         yield PresentProblem(
             WRITES, NO_LEADER, Gravity.OUTAGE, since, due_in, cause=leader.RECURRING, active_in=0
         )
@@ -88,11 +98,23 @@ def _of_obstacle(obstacle: Obstacle, moment: ClusterMoment, past: Past) -> Prese
     if work is Work.BLOCKED:
         outage = past.of(Work.BLOCKED).episode(BETWEEN_OUTAGES).total
         since, due_in = last_outage(past).start, min(due_in, _ANY_OUTAGE - outage)
-    peer = moment.leader if row.check.subject is Subject.MEMBER and moment.leader != UNNAMED else ""
+    peer = _leader_among_members(moment) if row.check.subject is Subject.MEMBER else ""
     gravity, cause = _gravity(obstacle, work), row.cause or _cause(obstacle, moment)
     return PresentProblem(
-        WRITES, row.check, gravity, since, max(due_in, CONFIRMED - lasted), peer or "", cause=cause
+        WRITES, row.check, gravity, since, max(due_in, CONFIRMED - lasted), peer, cause=cause
     )
+
+
+def _leader_among_members(moment: ClusterMoment) -> str:
+    """Return the leader's id, or an empty text.
+
+    The followers may name it by an address that only its own sidecar knows. If they all know that they do not
+    lead, it is the one voter whose sidecar is silent.
+    """
+    if moment.leader in moment.sights:
+        return moment.leader or ""
+    silent = [voter for voter in moment.witnesses.voters if voter not in moment.witnesses.seen]
+    return silent[0] if len(silent) == 1 and moment.leader not in {None, UNNAMED} else ""
 
 
 def _gravity(obstacle: Obstacle, work: Work) -> Gravity:
@@ -109,6 +131,9 @@ def _cause(obstacle: Obstacle, moment: ClusterMoment) -> Cause | None:
     match obstacle:
         case Obstacle.NOT_SERVING if witnesses.settings.has_seal:
             return leader.AUDIT
+        case Obstacle.NOT_FORWARDED:
+            is_absent = (leading, Symptom.ABSENT_FROM_GOSSIP) in witnesses.signs
+            return connections.NOT_IN_GOSSIP if is_absent else connections.NOT_FORWARDED
         case Obstacle.LEADER_REFUSES_CLIENTS:
             causes = leader.REFUSES_CLIENTS.items()
             return next(cause for sign, cause in causes if sign and leading in witnesses.showing(sign))
@@ -121,20 +146,45 @@ def _cause(obstacle: Obstacle, moment: ClusterMoment) -> Cause | None:
     return None
 
 
-def _keep_stopping(moment: ClusterMoment, past: Past) -> bool:
-    """Return whether writes keep stopping, although each outage is too short for a page.
-
-    A rolling restart interrupts writes once for each voter. So it takes two more interruptions in five
-    minutes, which fill a quarter of their time. Five blocked minutes of fifteen count too.
-    """
+def _recurring_stops(moment: ClusterMoment, past: Past) -> Trace | None:
+    """Return when writes have stopped, if that keeps happening, and each time is too short for a page."""
     paged_until = past.of(Topic.PAGED, STEADY).end
-    blocked = past.of(Work.BLOCKED).earlier(FAILED_AFTER).last(900).since(paged_until)
-    if blocked.total >= 270 and blocked.calm < 60:
-        return True
-    pauses = (
-        past.of(Topic.INTERRUPTED).at_least(CONFIRMED).earlier(NOTICED_AFTER).last(300).since(paged_until)
-    )
-    if len(pauses.spans) < min(len(moment.witnesses.voters), 5) + 2 or pauses.calm >= BETWEEN_OUTAGES:
+    blocked = past.of(Work.BLOCKED).earlier(FAILED_AFTER).last(WINDOW).since(paged_until)
+    if (blocked.total >= _MUCH_BLOCKED and blocked.calm < HELD) or _keep_pausing(moment, past, paged_until):
+        return past.of(Topic.INTERRUPTED)
+    # If the leaders hand over quickly, no poll may find the cluster without one.
+    changes = leader_changes(moment, past, paged_until).episode(_SHORT_TERM)
+    has_many = len(changes.spans) > _MOST_RESTARTS and changes.end - changes.start >= _SHORT_TERMS_FOR
+    return changes if has_many and changes.calm < _SHORT_TERM else None
+
+
+def _keep_pausing(moment: ClusterMoment, past: Past, since: float) -> bool:
+    """Return whether more pauses follow each other than a rolling restart explains.
+
+    That interrupts writes once for each voter. So it takes two more pauses in five minutes, which fill a
+    quarter of their time.
+    """
+    pauses = past.of(Topic.INTERRUPTED).at_least(CONFIRMED).earlier(NOTICED_AFTER).last(300).since(since)
+    needed = min(len(moment.witnesses.voters), _MOST_RESTARTS) + 2
+    if pauses.calm >= BETWEEN_OUTAGES or _count(pauses, past) < needed:
         return False
     longest = max(pauses.lengths)
     return 4 * (pauses.total - longest) >= pauses.end - pauses.start - longest
+
+
+def _count(pauses: Trace, past: Past) -> int:
+    """Return the number of separate pauses.
+
+    If each write takes 4 s, each one looks like a pause. So pauses with only slow writes between them count
+    as one, unless Raft has lost its leader in them.
+    """
+    bad = past.of(Topic.BAD).spans
+    in_raft = {
+        span
+        for obstacle in (Obstacle.NO_LEADER, Obstacle.LEADER_FROZEN)
+        for span in pauses.overlapping(past.of(obstacle)).spans
+    }
+    return 1 + sum(
+        pause in in_raft or not any(start <= before.end and pause.start < end for start, end in bad)
+        for before, pause in pairwise(pauses.spans)
+    )

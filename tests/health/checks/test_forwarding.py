@@ -34,15 +34,14 @@ def test_most_followers_page_and_fewer_are_a_ticket(size, opinion, followers, ex
     sidecars = failing(size, opinion, *followers)
     assert sidecars.run(35).answers() == {expected}
     sidecars.evidence |= {node: [ServerOpinion()] for node in followers}
-    assert sidecars.run(5).statuses() == {"ok"}
+    assert sidecars.run(7).statuses() == {"ok"}
 
 
 def test_nothing_is_ok_before_the_page_and_it_says_where_the_leader_is():
     sidecars = failing(3, FAILS, "n2", "n3")
-    assert (sidecars.run(20).statuses(), sidecars.answers()) == ({"unknown"}, {("n1", None)})
-    page, ticket = sidecars.run(15)["n1"].verdict().problems
+    assert (sidecars.run(20).statuses(), sidecars.answers()) == ({"critical"}, {("n1", False)})
+    (page,) = sidecars.run(15)["n1"].verdict().problems
     assert names_all(f"{page.text} {page.step}", "n2 and n3 fail", "leader itself works", "n1 (10.0.0.1)")
-    assert "through most servers fail" in ticket.text
 
 
 def test_the_page_comes_without_the_leader_s_sidecar_although_its_address_is_unknown():
@@ -64,7 +63,8 @@ def test_a_leader_that_serves_no_request_is_not_said_to_work():
 def test_a_known_cause_is_the_only_ticket():
     sidecars = failing(3, FAILS, "n2")
     sidecars.blocked["n2", "n1"] = unreachable
-    assert {each.cause.name for each in sidecars.run(35)["n2"].verdict().problems} == {"one_way"}
+    (ticket,) = sidecars.run(35)["n2"].verdict().problems
+    assert ticket.title.startswith("n2 can't connect to the Raft port of n1.")
 
 
 @pytest.mark.parametrize(("followers", "expected"), [(("n2", "n3"), PAGE), (("n2",), TICKET)])

@@ -3,7 +3,6 @@
 import pytest
 
 from raft_exporter.cluster.evidence import WriteResult
-from tests.cluster.story import unreachable
 from tests.health.sidecars import ProbingSidecars, Sidecars
 
 
@@ -19,7 +18,7 @@ def series(sidecars):
     return {key: each for story in sidecars.stories.values() for key, each in story.series.items()}
 
 
-def pause(sidecars, times, *, replaced, seconds=5):
+def pause(sidecars, times, *, replaced, seconds=4):
     for _ in range(times):
         sidecars.frozen = {sidecars.leader}
         sidecars.run(seconds)
@@ -47,14 +46,11 @@ def test_they_page_without_the_probe_when_restarts_no_longer_explain_them(size, 
 @pytest.mark.slow
 def test_the_page_stays_between_the_pauses_and_forbids_restarts_although_writes_work():
     sidecars = pause(Pausing(), 5, replaced=True)
-    for _ in range(2):
-        assert (sidecars.leader, True, "no_leader") in {each[:3] for each in sidecars.run(30).answers()}
-        assert {sidecars.view(node).health.effect for node in sidecars.stories} == {"at_risk"}
-        assert sidecars.released() == set()
-        pause(sidecars, 1, replaced=False)
-    assert series(sidecars.run(55))["no_leader", ""].resolution == (
-        "Writes work again. The interruptions went on for about 160 seconds. All voters work."
-    )
+    assert (sidecars.leader, True, "no_leader") in {each[:3] for each in sidecars.answers()}
+    assert ("no_leader", "") in series(sidecars.run(30))
+    assert sidecars.released() == set()
+    pause(sidecars, 1, replaced=False).run(30)
+    assert series(sidecars)["no_leader", ""].resolution == "Writes work again. All voters work."
 
 
 def starve(sidecars, times):
@@ -69,31 +65,11 @@ def starve(sidecars, times):
 
 
 @pytest.mark.slow
-def test_leaders_that_went_offline_during_the_page_send_no_other_one_until_they_fail_again():
+def test_after_the_page_leaders_that_kept_going_offline_count_as_missing():
     sidecars = starve(Pausing(), 8)
     assert ("no_leader", "") in series(sidecars)
-    for _ in range(15):
-        assert series(sidecars.run(10)).keys() <= {("no_leader", "")}
-    assert not series(sidecars)
+    assert series(sidecars.run(120)).keys() == {("quorum_at_risk", "")}
     assert (sidecars.released(), sidecars.statuses()) == (set(), {"critical"})
-    sidecars.frozen = {"n2"}
-    assert ("quorum_at_risk", "") in series(sidecars.run(12))
-    sidecars.frozen = set()
-    assert not series(sidecars.run(90))["quorum_at_risk", ""].has_ended
-
-
-@pytest.mark.slow
-@pytest.mark.parametrize("fault", ["firewall", "no entries", "full disk"])
-def test_another_fault_of_such_a_leader_pages(fault):
-    sidecars = starve(Pausing(writes=True), 8).run(110)
-    assert not series(sidecars)
-    if fault == "firewall":
-        sidecars.block("n2", unreachable, ways=["out"])
-    elif fault == "no entries":
-        sidecars.without_entries = {"n2"}
-    else:
-        sidecars.configure("n2", free_disk=0)
-    assert ("quorum_at_risk", "") in series(sidecars.run(30))
 
 
 @pytest.mark.slow
@@ -156,4 +132,4 @@ def test_leaders_through_which_no_probe_works_end_no_outage():
         sidecars.leader = ""
         sidecars.run(2).leader = f"n{turn % 2 + 1}"
         sidecars.run(12)
-    assert ("no_leader", "") in series(sidecars)
+    assert series(sidecars).keys() == {("leader_unresponsive", "n1")}

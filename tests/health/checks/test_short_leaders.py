@@ -24,25 +24,10 @@ def test_they_page_until_a_leader_lasts(system, every):
     for story in sidecars.stories.values():
         story.sidecar = replace(story.sidecar, profile=profile_of(system))
     hand_over(sidecars, 28 // every, every)
-    assert sidecars.answers() == {(None, False, "no_leader")}
+    assert sidecars.answers() == {("n2", True, "no_leader")}
     series = sidecars["n1"].series
-    assert [each.problem.cause.name for each in series.values()] == ["short_lived"]
-    assert {verdict.writes for verdict in sidecars.run(8).verdicts()} == {True}
-
-
-def is_proven_blocked(sidecars):
-    inferences = [story.health.writes.latest.inference for story in sidecars.stories.values()]
-    assert not any(each.has_proof_of_work for each in inferences)
-    return {each.blocked_until is not None for each in inferences}
-
-
-def test_the_history_has_blocked_writes_only_between_them():
-    sidecars = waiting()
-    hand_over(sidecars, 7, 4)
-    assert {verdict.has_leader for verdict in sidecars.verdicts()} == {False}
-    assert is_proven_blocked(sidecars) == {False}
-    sidecars.leader = ""
-    assert is_proven_blocked(sidecars.run(5)) == {True}
+    assert [each.problem.cause.name for each in series.values()] == ["recurring"]
+    assert "no_leader" not in sidecars.run(8)["n1"].names()
 
 
 @pytest.mark.parametrize(("times", "every"), [(5, 5), (10, 1), (7, 7)])
@@ -51,18 +36,16 @@ def test_a_few_handovers_and_leaders_that_last_do_not_page(times, every):
     assert "no_leader" not in hand_over(sidecars, times, every) | sent(sidecars, 10)
 
 
-@pytest.mark.parametrize(("requests_fail", "named_for"), [(True, 7), (True, 12), (False, 7)])
-def test_leaders_that_serve_no_requests_end_no_outage(requests_fail, named_for):
+def test_leaders_that_do_not_become_active_end_no_outage():
     sidecars, firing = waiting(), []
-    sidecars.status = {node: {"standby": True} for node in sidecars.stories}  # none becomes active
-    for turn in range(6):
-        sidecars.leader, sidecars.evidence["n3"] = "", [ServerOpinion()]
-        sidecars.run(2)
-        sidecars.leader = f"n{turn % 2 + 1}"
-        sidecars.evidence["n3"] = [ServerOpinion(cannot_forward=True, requests_fail=requests_fail)]
-        firing += ["no_leader" in sidecars.run(1)["n3"].names() for _ in range(named_for)]
-    assert set(firing[25:]) == {requests_fail}
-    assert "no_leader" not in sidecars.run(20)["n3"].names()
+    sidecars.status = {node: {"standby": True} for node in sidecars.stories}
+    for turn in range(4):
+        sidecars.leader = ""
+        sidecars.run(2).leader = f"n{turn % 2 + 1}"
+        firing += ["no_leader" in sidecars.run(1)["n3"].names() for _ in range(7)]
+    assert set(firing[7:]) == {True}
+    sidecars.status = {node: {} for node in sidecars.stories}
+    assert "no_leader" not in sidecars.run(5)["n3"].names()
 
 
 def test_one_new_leader_that_serves_no_requests_is_only_unresponsive():

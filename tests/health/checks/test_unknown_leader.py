@@ -1,8 +1,10 @@
 """Programs that do not name their leader: only the Raft ports are known, or only the role of each node."""
 
+import pytest
+
 from raft_exporter.cluster.evidence import LeaderHeard, NodeIdentity, NodeStatus, RequestServed, Role
 from raft_exporter.cluster.leadership import leadership
-from raft_exporter.health.checks.causes import FROZEN, MAY_LEAD
+from raft_exporter.health.checks.causes import FROZEN, FROZEN_WITHOUT_LEADER, MAY_LEAD
 from raft_exporter.health.inputs.sidecar_status import SidecarStatus
 from tests.cluster.story import (
     N1,
@@ -61,7 +63,9 @@ def test_a_voter_that_has_ended_does_not_lead():
 def test_two_voters_that_hang_are_a_lost_quorum_and_none_is_killed():
     story = started()
     story.run(40, probe("n1"), unanswered("n2"), unanswered("n3"))
-    assert causes(story)["quorum_lost"].name == FROZEN.name
+    (page,) = (each for each in story.active if each.check.name == "quorum_lost")
+    assert page.step.startswith(FROZEN_WITHOUT_LEADER.step[:20])
+    assert "kill" not in page.step
 
 
 @examples(
@@ -97,16 +101,13 @@ def test_an_endpoint_that_may_wait_for_a_frozen_follower_does_not_page(may_wait,
     assert ("leader_unresponsive n1" in story.names()) is pages
 
 
-@examples(
-    ("role", "check"),
-    {"it leads": (Role.LEADER, "quorum_at_risk"), "it does not": (Role.CANDIDATE, "quorum_lost")},
-)
-def test_static_members_that_have_left_in_order_are_no_lost_quorum(role, check):
+@pytest.mark.parametrize("role", [Role.LEADER, Role.CANDIDATE])
+def test_static_members_count_for_the_quorum_even_if_they_may_have_left_in_order(role):
     story = Story.without_node(N2, N3)
     story.take(NodeIdentity("n1", N1.address))
     story.run(5, *ALL, leading())
     story.run(40, NodeStatus(role, heartbeats=False), probe("n1"), refused("n2"), refused("n3"))
-    assert story.names() & {"quorum_at_risk", "quorum_lost"} == {check}
+    assert story.names() & {"quorum_at_risk", "quorum_lost"} == {"quorum_lost"}
 
 
 def test_the_heartbeats_of_a_leader_without_a_name_show_that_writes_work():

@@ -4,8 +4,9 @@ import pytest
 
 from raft_exporter.cluster.evidence import Sign
 from raft_exporter.cluster.observation import Entries, Position, Probe, SeenMember, Sight, Symptom
+from raft_exporter.health.checks.causes import EMPTIED, SEALED
 from raft_exporter.health.moment.faults import Kind
-from raft_exporter.health.moment.writes import Obstacle, Work
+from raft_exporter.health.moment.writes import Obstacle, Work, WriteStatus
 from tests.health.hosts import DOWN, GONE, NODES, moment_of, seen
 
 BLOCKED = SeenMember(refuses_probes=True)
@@ -48,7 +49,7 @@ def test_a_lone_sidecar_only_suspects_a_lost_quorum():
 
 
 def test_a_leader_that_keeps_its_role_still_reaches_the_silent_voters():
-    silent = UNREACHABLE._replace(refuses_probes=True)
+    silent = SeenMember(sight=Sight.UNREACHABLE, refuses_probes=True)
     moment = moment_of(n1=seen(views={"n2": silent, "n3": silent}))
     assert (moment.writes.work, moment.links.outgoing, moment.is_at_risk) == (Work.GOOD, {"n1"}, True)
 
@@ -143,3 +144,29 @@ def test_a_leader_that_serves_no_requests_is_blamed_although_no_server_names_it(
 def test_a_voter_without_a_leader_is_lost_only_if_its_link_fails(view, obstacle):
     leaderless = seen(views={"n3": DOWN}, leader="", signs=[("n2", Symptom.NOT_FOLLOWING)])
     assert moment_of(n1=seen(views={"n2": view, "n3": DOWN}), n2=leaderless).writes.obstacle is obstacle
+
+
+@pytest.mark.parametrize(("probe", "leader"), [(Probe.QUICK, "n1"), (Probe.FAILS, ""), (Probe.NONE, "")])
+def test_only_working_probes_outweigh_a_leader_that_denies_it(probe, leader):
+    assert moment_of(n1=seen(leader=""), n2=seen(probe=probe), n3=seen(probe=probe)).leader == leader
+
+
+@pytest.mark.parametrize(("cause", "is_proven"), [("", False), (SEALED.name, True), (EMPTIED.name, True)])
+def test_servers_that_are_known_to_be_sealed_or_empty_form_no_majority(cause, is_proven):
+    out = SeenMember(sight=Sight.DOWN, cause=cause)
+    assert moment_of(n1=seen(views={"n2": out, "n3": out}, leader="")).is_proven is is_proven
+
+
+@pytest.mark.parametrize(
+    ("leader", "signs", "writes"),
+    [
+        (None, [], WriteStatus(Work.GOOD, is_assumed=True)),
+        (None, [Symptom.API_LOST], WriteStatus(Work.UNKNOWN, Obstacle.LEADER_UNSEEN)),
+        ("n1", [Symptom.NOT_SERVING, Symptom.API_LOST], WriteStatus(Work.UNKNOWN, Obstacle.LEADER_API_DOWN)),
+        ("n1", [Symptom.NOT_COMMITTING], WriteStatus(Work.BLOCKED, Obstacle.NOT_COMMITTING)),
+        ("n1", [Symptom.NOT_APPLYING], WriteStatus(Work.BLOCKED, Obstacle.NOT_APPLYING)),
+    ],
+)
+def test_what_the_leaders_sidecar_sees_without_the_probe(leader, signs, writes):
+    beside_leader = seen(leader=leader, signs=[("n1", each) for each in signs])
+    assert moment_of(n1=beside_leader, n2=seen(leader=leader), n3=seen(leader=leader)).writes == writes

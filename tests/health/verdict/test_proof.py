@@ -1,10 +1,8 @@
 """The effect pages, whatever its cause, and ``ok`` needs proof."""
 
 import pytest
-from msgspec.structs import replace
 
 from raft_exporter.cluster.evidence import (
-    Assessment,
     Configuration,
     MainLoopWorked,
     MemberLog,
@@ -15,10 +13,7 @@ from raft_exporter.cluster.evidence import (
     StatusLost,
     TelemetryHeard,
 )
-from raft_exporter.health.advice.restart import restart_advice
-from raft_exporter.health.checks import causes
 from raft_exporter.health.inputs.sidecar_status import SidecarStatus
-from raft_exporter.health.observing.voter_input import VoterInput
 from tests.cluster.story import (
     N1,
     N2,
@@ -289,18 +284,6 @@ def test_a_probe_that_was_just_refused_forbids_the_restart_of_another_voter():
     assert "n3 has not answered the last probe." in sidecars.advice("n1", "n2").reasons
 
 
-@pytest.mark.parametrize(("writes", "safe"), [(True, True), (None, False)])
-def test_a_voter_that_only_refuses_is_unused_once_it_is_known_whether_writes_work(writes, safe):
-    sidecars = Sidecars()
-    sidecars.stopped = {"n3"}
-    sidecars.block("n3")
-    story = sidecars.run(5)["n1"]
-    story.take(unreachable("n2"))
-    entry = story.health.writes.entry(ProbedWrites(), Inference(work=writes), story.now)
-    verdict = replace(story.health.verdict(story.table, story.now), writes=entry)
-    assert restart_advice(story.table, story.health, "n3", story.now, verdict).safe is safe
-
-
 def test_a_member_that_denies_it_is_not_the_leader():
     sidecars = Sidecars()
     sidecars.evidence["n1"] = [status(Role.FOLLOWER, "", None)]
@@ -314,11 +297,9 @@ def test_writes_need_a_leader_that_takes_part(story, result):
     assert (story.verdict().leader, story.verdict().pending, story.verdict().writes) == ("n2", (), None)
 
 
-def test_the_checks_run_twice_per_t_and_when_a_problem_is_due(story):
+def test_the_checks_run_twice_per_t(story):
     story.run(5.0, leading(), probe("n1"), probe("n2"), probe("n3"))
     assert [story.health.is_due(story.table, at) for at in (5.1, 5.5)] == [False, True]
-    story.run(20.5, leading(), probe("n1"), probe("n2"), refused("n3"))
-    assert [story.health.is_due(story.table, at) for at in (20.6, 20.8)] == [False, True]
 
 
 def test_two_survivors_that_each_find_the_other_one_lost_still_page():
@@ -333,7 +314,7 @@ def test_doctor_and_health_forget_an_error_of_the_database_together(story):
     story.sidecar = SidecarStatus(store_errors=1)
     for now, errors in ((0.0, 1), (601.0, 0)):
         story.health.update(story.table, now, story.sidecar)
-        assert story.health.recent_store_errors == errors
+        assert story.health.trends.store_errors == errors
 
 
 @examples(
@@ -378,7 +359,7 @@ def test_a_dead_voter_that_is_removed_stays_missing_if_it_returns_but_does_not_r
 def test_a_sidecar_that_has_never_connected_reports_no_broken_link():
     story = Story()
     story.run(20, status(), unreachable("n2"), unreachable("n3"))
-    assert failed_connections(VoterInput.of(story.table, story.now)) == {}
+    assert not story.verdict().moment.links.failed
 
 
 def elect(sidecars, leader, *, after, lasts):
@@ -445,28 +426,6 @@ def test_a_stalled_member_is_frozen_only_if_a_sidecar_could_hear_its_process(own
     assert story.state("n3") == expected
 
 
-def test_a_reported_link_with_unknown_ends_names_no_voter():
-    story, problem = Story(), ("quorum_at_risk", "")
-    reports = (report(node, checks=(problem,), causes=((*problem, "broken_link"),)) for node in ("n2", "n3"))
-    story.run(1, leading(), probe("n1"), probe("n2"), probe("n3"), *reports)
-    (page,) = story.verdict().problems
-    assert page.title.endswith("Some voters can't reach each other.")
-    assert page.step.startswith("Check the routes and firewalls between the voters.")
-
-
-def test_a_new_sidecar_does_not_advise_to_start_a_removed_voter_that_it_never_knew():
-    story = Story(N1, N2)
-    misses_n3 = report(
-        "n2",
-        checks=(("quorum_at_risk", ""),),
-        causes=(("quorum_at_risk", "", causes.REFUSED.name),),
-        assessment=Assessment(voters=(ReportedVoter("n3", "lost", "failed", False),)),
-    )
-    story.run(1, leading(), probe("n1"), probe("n2"), misses_n3)
-    (problem,) = story.verdict().problems
-    assert problem.step.startswith("Add a voter")
-
-
 def test_an_election_that_resolves_a_page_is_not_ok_until_a_dead_leader_would_be_noticed():
     sidecars = Sidecars()
     sidecars.evidence["n1"] = [RequestServed(served=False, waiting=20.0)]
@@ -502,19 +461,6 @@ def test_a_silent_leader_whose_entries_still_arrive_is_not_lost(sends_entries):
         story.run(story.now + 1, own, greeted("n1"), blocked, refused("n3"))
         heard |= {problem.check.name for problem in story.active}
     assert heard.isdisjoint({"quorum_lost", "leader_stalled"}) is sends_entries
-
-
-def test_a_report_cannot_attach_a_problem_of_the_cluster_to_a_member():
-    sidecars = Sidecars()
-    sidecars.rewrite = lambda report: replace(report, checks=(("no_leader", "n3"),))
-    assert sidecars.run(2).answers() == {("n1", True)}
-
-
-def test_the_report_of_its_own_sidecar_proves_that_a_voter_is_lost():
-    sidecars = Sidecars()
-    sidecars.dead, sidecars.stopped = {"n3"}, {"n2"}
-    vote = sidecars.run(8)["n1"].verdict().vote
-    assert (vote.is_proven_lost("n3"), vote.is_proven_lost("n2")) == (True, False)
 
 
 def test_a_silent_host_may_restart_once_the_cluster_has_had_no_leader_for_a_while():

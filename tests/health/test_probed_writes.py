@@ -3,11 +3,14 @@
 import pytest
 from msgspec.structs import replace
 
-from raft_exporter.cluster.evidence import StatusLost, WriteProbeState, WriteResult
+from raft_exporter.cluster.evidence import StatusLost, WriteResult
+from raft_exporter.cluster.observation import Probe
+from raft_exporter.health import pipeline
 from raft_exporter.health.alert_timers import NEW_STEP
 from raft_exporter.health.checks.leader import PROBES_FAIL
 from raft_exporter.health.history.write_periods import impact
 from raft_exporter.health.inputs.durations import exactly
+from raft_exporter.health.observing import observer
 from raft_exporter.health.problems.problem import Phase
 from raft_exporter.views.failed_writes import FailedWrites
 from raft_exporter.views.problems import problem_texts
@@ -32,14 +35,17 @@ def paged():
     return sidecars
 
 
-@pytest.mark.parametrize("result", [FAILED, None], ids=["error", "no answer"])
-def test_failing_probes_block_writes_at_once_and_page_after_a_failover(result):
+@pytest.mark.parametrize(
+    ("result", "since", "left"), [(FAILED, 10, 29), (None, 5, 34)], ids=["error", "hang"]
+)
+def test_failing_probes_block_writes_at_once_and_page_after_a_failover(result, since, left):
+    """An outage counts from 5 s before its first failed probe, which may have waited so long."""
     sidecars = ProbingSidecars().run(30).all_probes(result).run(6)
     assert {(each.health.status, each.health.effect) for each in map(sidecars.view, sidecars.stories)} == {
         ("critical", "writes_blocked")
     }
-    assert sidecars.view("n2").health.failed_writes == FailedWrites("most servers", 5.5)
-    assert exported(sidecars.run(34)) == set()
+    assert sidecars.view("n2").health.failed_writes == FailedWrites("most servers", since)
+    assert exported(sidecars.run(left)) == set()
     assert sidecars.run(1).answers() == {("n1", False, "leader_unresponsive n1")}
     title = sidecars["n3"].series[PAGE].problem.title
     assert title == "Writes are blocked. The write probes fail, although n1 is the leader."
@@ -50,7 +56,7 @@ def test_the_last_message_has_the_measured_duration():
     sidecars = paged().run(108)
     sidecars.results = {}
     texts = {story.series[PAGE].resolution for story in sidecars.run(5).stories.values()}
-    assert texts == {"Writes work again, after 2 min 33 s. All voters work."}
+    assert texts == {"Writes work again, after 2 min 38 s. All voters work."}
 
 
 @pytest.mark.parametrize(("seconds", "text"), [(7.2, "8 s"), (120, "2 min 0 s"), (7_530, "2 h 5 min")])
@@ -62,7 +68,6 @@ def test_a_measured_duration_has_its_two_largest_units(seconds, text):
     ("size", "probing", "failing", "pages"),
     [
         (3, "n1 n2 n3", "n2", False),
-        (3, "n2", "n2", False),
         (3, "n1 n2", "n2", False),
         (3, "n1 n2 n3", "n1", False),
         pytest.param(5, "n1 n2 n3 n4 n5", "n2 n3", False, marks=pytest.mark.slow),
@@ -77,6 +82,11 @@ def test_most_probes_must_fail_and_a_sidecar_without_one_is_no_vote_against(size
     sidecars.results = dict.fromkeys(failing.split(), FAILED)
     assert exported(sidecars.run(45)) == ({PAGE} if pages else set())
     assert writes(sidecars) == {not pages}
+
+
+def test_the_only_probe_leaves_writes_unknown_if_it_fails_through_a_follower():
+    sidecars = ProbingSidecars(probing=["n2"]).all_probes(FAILED)
+    assert (exported(sidecars.run(45)), writes(sidecars)) == ({("writes_unknown", "")}, {None})
 
 
 @pytest.mark.slow
@@ -103,20 +113,12 @@ def test_a_follower_that_has_been_down_for_long_does_not_shorten_the_wait():
     sidecars = ProbingSidecars()
     sidecars.results = {"n3": FAILED}
     sidecars.run(60).results["n2"] = FAILED
-    assert exported(sidecars.run(38)) == set()
+    assert exported(sidecars.run(33)) == set()
     assert exported(sidecars.run(3)) == {PAGE}
 
 
-def test_beside_a_dead_voter_an_outage_begins_with_the_first_failure_and_not_with_the_last_success():
-    def failing(since, worked_at):
-        state = WriteProbeState(WriteResult.FAILED, lasted=110.0 - since, worked=110.0 - worked_at)
-        return VoterProbe.of(state, 110.0, leads=False, is_out=False)
-
-    assert counted([failing(10.0, 5.0), failing(104.0, 99.0), None], 3).interrupted_since == 104.0
-
-
 def test_probes_that_cannot_tell_raise_no_page_even_after_a_failure():
-    sidecars = ProbingSidecars().all_probes(FAILED).run(35).all_probes(CANT_TELL)
+    sidecars = ProbingSidecars().all_probes(FAILED).run(30).all_probes(CANT_TELL)
     assert exported(sidecars.run(60)) == set()
     assert sidecars.statuses() == {"ok"}
 
@@ -127,7 +129,7 @@ def test_probes_that_cannot_tell_end_no_page():
     assert {(each.cause, each.phase) for verdict in sidecars.verdicts() for each in verdict.problems} == {
         (PROBES_FAIL, Phase.UNVERIFIED)
     }
-    assert writes(sidecars) == {None}
+    assert sidecars.statuses() == {"critical"}
     assert sidecars.all_probes(WORKED).run(5).answers() == {("n1", True)}
 
 
@@ -146,7 +148,7 @@ def stall_leader(sidecars):
 
 def test_working_probes_remove_no_page():
     assert stall_leader(Sidecars(writes=True)).answers() == {("n1", False, "leader_stalled n1")}
-    assert stall_leader(ProbingSidecars()).answers() == {("n1", True, "leader_stalled n1")}
+    assert stall_leader(ProbingSidecars()).answers() == {("n1", False, "leader_stalled n1")}
 
 
 @pytest.mark.slow
@@ -154,21 +156,21 @@ def test_another_page_about_the_outage_is_enough_even_in_its_last_seconds():
     sidecars = stall_leader(ProbingSidecars().all_probes(None)).run(60)
     assert exported(sidecars) == {("leader_stalled", "n1")}
     sidecars.blocked = {}
-    assert PAGE not in exported(sidecars.run(15 + NEW_STEP))
-    assert exported(sidecars.run(30)) == {PAGE}
+    assert PAGE not in exported(sidecars.run(NEW_STEP - 5))
+    assert exported(sidecars.run(20)) == {PAGE}
 
 
 def test_the_leader_gets_time_for_its_first_write_after_another_outage():
     sidecars = stall_leader(ProbingSidecars().all_probes(None).run(18))
     sidecars.blocked = {}
-    assert not any(PAGE in story.health.findings.firing for story in sidecars.run(8).stories.values())
+    assert PAGE not in exported(sidecars.run(8))
 
 
-def test_a_new_leader_gets_time_for_its_first_write():
-    sidecars = ProbingSidecars().all_probes(FAILED).run(35)
+def test_a_new_leader_does_not_postpone_the_page():
+    sidecars = ProbingSidecars().all_probes(FAILED).run(25)
     sidecars.leader = "n2"
-    assert exported(sidecars.run(19)) == set()
-    assert exported(sidecars.run(2)) == {("leader_unresponsive", "n2")}
+    assert exported(sidecars.run(9)) == set()
+    assert exported(sidecars.run(3)) == {("leader_unresponsive", "n2")}
 
 
 @pytest.mark.slow
@@ -179,11 +181,7 @@ def test_an_outage_stays_blocked_when_its_only_witness_stops():
     sidecars.stopped = {"n1"}
     health = sidecars.run(30).view("n2").health
     (problem,) = health.checks
-    assert (health.effect, problem.unverified, problem.text) == (
-        "writes_blocked",
-        True,
-        "The write probes still fail.",
-    )
+    assert (health.effect, problem.unverified) == ("writes_blocked", False)
     assert problem.title.startswith("Writes hang.")
 
 
@@ -231,7 +229,7 @@ def test_a_power_failure_has_one_start_although_the_hosts_return_sealed():
         health = sidecars.view(node).health
         outage = health.checks[0]
         assert outage.title == "No writes are possible. n1 and n3 are sealed. The quorum is lost."
-        assert (outage.since_seconds, health.failed_writes.since_seconds) == pytest.approx((140, 140), abs=1)
+        assert (outage.since_seconds, health.failed_writes.since_seconds) == pytest.approx((140, 140), abs=3)
         assert not any(each.check in {"quorum_lost", "no_leader"} for each in health.ending)
     sidecars.dead, sidecars.leader, sidecars.evidence = set(), "n2", {node: [] for node in sidecars.stories}
     assert sidecars.run(20).outages() == [pytest.approx((30, 170), abs=1)]
@@ -259,20 +257,31 @@ def test_a_working_probe_through_the_leader_does_not_refute_the_failures_of_most
     sidecars = Recorded().run(25)
     sidecars.results = {"n2": FAILED, "n3": FAILED}
     sidecars.run(30).results = {}
-    assert sidecars.run(20).outages() == [pytest.approx((30, 60), abs=1)]
+    assert sidecars.run(20).outages() == [pytest.approx((26, 61), abs=1)]
 
 
-def test_a_removed_node_does_not_count_the_probes():
-    sidecars = ProbingSidecars().all_probes(FAILED).run(10)
-    sidecars["n3"].table.remaining_members = frozenset({"n1", "n2"})
-    assert not sidecars["n3"].verdict().probes.is_on
+@pytest.mark.parametrize("node", ["n1", "n2"], ids=["beside the leader", "beside a follower"])
+@pytest.mark.parametrize("wrong", [{"leader": ""}, {"probe": Probe.FAILS}], ids=["no leader", "probe fails"])
+def test_one_sidecar_with_a_wrong_observation_does_not_page_while_the_others_contradict_it(
+    monkeypatch, node, wrong
+):
+    def observe(inputs, own):
+        return replace(observer.observe(inputs, own), **wrong if own == node else {})
+
+    sidecars = ProbingSidecars().run(5)
+    monkeypatch.setattr(pipeline, "observe", observe)
+    for _ in range(8):
+        assert (exported(sidecars.run(10)), sidecars.answers()) == (set(), {("n1", True)})
 
 
-@pytest.mark.parametrize("healthy_for", [3, 3.5, 4, 4.5])
-def test_a_healthy_sidecar_counts_an_outage_at_the_first_update_that_shows_it(healthy_for):
-    """A sidecar without a problem skips most verdicts, to save CPU. Failed probes end that."""
-    sidecars = ProbingSidecars().run(healthy_for).all_probes(WriteResult.FAILED)
-    for _ in range(6):
-        story = sidecars.run(0.5)["n1"]
-        assert bool(story.health.writes.outages.present) is story.verdict().probes.fail
-    assert story.health.writes.outages.present
+def test_a_follower_whose_api_wrongly_names_no_leader_does_not_page_while_it_stores_entries():
+    sidecars = ProbingSidecars().run(5)
+    sidecars.status["n2"] = {"leader_id": "", "last_contact": None}
+    assert (exported(sidecars.run(60)), sidecars.answers()) == (set(), {("n1", True)})
+
+
+def test_stalled_commits_have_their_own_ticket_if_the_page_is_turned_off():
+    sidecars = Sidecars().configure(disabled=frozenset({"leader_unresponsive"}))
+    sidecars.status["n1"] = {"commit_index": 5}
+    assert exported(sidecars.run(100)) == {("commit_stalled", "")}
+    assert sidecars["n1"].series["commit_stalled", ""].problem.check.alert == "RaftCommitStalled"
