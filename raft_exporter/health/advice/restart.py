@@ -34,6 +34,7 @@ from raft_exporter.health.checks.leader import AFTER_YES
 from raft_exporter.health.checks.volume import MOUNT_VOLUME
 from raft_exporter.health.history.log_lag import CATCH_UP_TIME, TRAILING_LOGS
 from raft_exporter.health.inputs.templates import TemplateContext, for_system
+from raft_exporter.health.past import Topic
 from raft_exporter.health.pipeline import HealthChecks
 from raft_exporter.health.problems.problem import Problem
 from raft_exporter.health.verdict.standing import Absence, Standing
@@ -318,7 +319,9 @@ class _Restart(RestartQuestion):
             return False
         if leader is not None:
             return leader != self.peer
-        return self.now - state.node.leader_since < state.thresholds.no_leader_after
+        # This node may hang, and so may not have noticed the loss of the leader.
+        led = (self.verdict.past.of(Topic.LEADS, voter).calm for voter in self.verdict.voters)
+        return min(self.now - state.node.leader_since, *led) < state.thresholds.no_leader_after
 
     def _needs_proofs(self) -> bool:
         """Return whether ``peer`` is a voter that may be in use, and whose restart is no repair."""

@@ -37,11 +37,15 @@ def quorum_of(voter_input: VoterInput, voters: Mapping[str, Voter]) -> Quorum | 
         return None
     present = {peer: voter for peer, voter in voters.items() if not voter_input.members[peer].removed}
     needed = majority(len(present)) if present else 0
-    online = unknown = counting = without_log = possible = 0
+    possible = sum(voter.standing is not Standing.LOST for voter in present.values())
+    lost = possible < needed and not participation.leads_fewer_members(voter_input)
+    online = unknown = counting = without_log = 0
     for peer, voter in present.items():
         forced = voter_input.overrides[peer].state if peer in voter_input.overrides else IGNORE
         is_online = voter_input.members[peer].detected.state is State.ONLINE
-        works = voter.takes_part or (is_online and voter.standing is not Standing.LOST)
+        # The texts about a lost quorum count each voter that is left, even one that is suspect or recovering.
+        is_left = lost and voter.standing is Standing.AT_RISK
+        works = voter.takes_part or is_left or (is_online and voter.standing is not Standing.LOST)
         if forced == IGNORE:
             online += works
             unknown += voter.is_unknown
@@ -53,8 +57,6 @@ def quorum_of(voter_input: VoterInput, voters: Mapping[str, Voter]) -> Quorum | 
         if forced in {IGNORE, State.ONLINE}:
             counting += voter.standing is Standing.COUNTS
             without_log += voter == UNKNOWN_LOG
-        possible += voter.standing is not Standing.LOST
-    lost = possible < needed and not participation.leads_fewer_members(voter_input)
     # A voter at risk is not in ``counting``, although it may still confirm writes. With three voters of which
     # two are at risk, the sum is 1 - 2 = -1. A negative tolerance means a lost quorum, so use 0 as long as
     # the quorum is not lost.

@@ -120,17 +120,12 @@ def _missing(peer: str, moment: ClusterMoment, inputs: CheckInput) -> Voter | No
         return replace(_OFFLINE, why="is sealed")
     if member.detected.reason is Reason.INSTALLING_SNAPSHOT:
         return Voter(Standing.LOST, "is installing a snapshot", Absence.CATCHING_UP)
-    # During the restore of a snapshot, the main loop is silent. During its transfer, the log stands still.
-    if peer in inputs.trends.log.returning and member.detected.reason is Reason.MAIN_LOOP_SILENT:
-        return replace(_OF_FAULT[Kind.CATCHING_UP], standing=Standing.LOST)
     if fault is None:
         return None
-    stands_still = moment.sights[peer] is Sight.STALLED or log_stalled_since(inputs, member) is not None
-    needs_snapshot = fault.kind is Kind.CATCHING_UP and stands_still
-    awaits_leader = fault.kind is Kind.RECOVERING and not moment.leader
+    # The log stands still during the transfer of a snapshot.
+    needs_snapshot = fault.kind is Kind.CATCHING_UP and log_stalled_since(inputs, member) is not None
     voter = _OF_FAULT[fault.kind]
-    is_lost = fault.is_lost or needs_snapshot or awaits_leader
-    return replace(voter, standing=Standing.LOST) if is_lost else voter
+    return replace(voter, standing=Standing.LOST) if fault.is_lost or needs_snapshot else voter
 
 
 def _doubt(peer: str, moment: ClusterMoment, inputs: CheckInput, unverified: Collection[str]) -> Voter:

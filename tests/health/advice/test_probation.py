@@ -41,6 +41,7 @@ def past_with(*times, now=1000):
 
 
 ELECTION = Topic.LEADS, "n2", 900, inf
+FIRST_SEEN = Topic.WELL, "n3", 900, inf
 UNPROVEN = Topic.UNPROVEN, "", 900, 910
 
 
@@ -62,6 +63,8 @@ UNPROVEN = Topic.UNPROVEN, "", 900, 910
         "ten minutes ago": ([hung(300, 400)], []),
         "never seen working": ([hung(900, 910), (Topic.WELL, "n3", 910, inf)], [(910, RESTART)]),
         "a hang that is older than the log": ([hung(0, 990), (Topic.WELL, "n3", 990, inf)], [(990, DROPOUT)]),
+        "the first search for a leader": ([fault(Kind.CUT_OFF, 902, 910), FIRST_SEEN], [(910, RESTART)]),
+        "an early hang": ([hung(902, 910), FIRST_SEEN], [(910, DROPOUT)]),
         "earlier crashes": ([fault(Kind.CRASHES, 900, inf)], []),
         "a lag": ([(Topic.LAGS, "n3", 900, 901)], [(901, DROPOUT)]),
         "late telemetry": ([(Symptom.NOT_APPLYING, "n3", 900, 920)], []),

@@ -213,7 +213,7 @@ def test_a_voter_that_installs_a_snapshot_is_missing_and_has_time_for_it(evidenc
         assert story.verdict().quorum.failure_tolerance == 0
         assert not advice(story, "n2").safe
         assert "quorum_at_risk" not in story.names()
-        if 41 < story.now < 80:
+        if 44 < story.now < 80:
             assert names_all(advice(story, "n3").reasons[0], "n3", "start over")
     busy(story, 125.0, lambda _: evidence)
     risk, warning = story.summaries()[:2]
