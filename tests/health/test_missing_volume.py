@@ -95,15 +95,19 @@ def test_the_end_of_its_sidecar_allows_no_restart(seconds):
     assert sidecars.run(20).released() <= {"n4"}
 
 
-def test_a_new_sidecar_learns_of_the_ticket_of_a_stopped_one():
+def test_a_restarted_sidecar_remembers_the_ticket_of_a_stopped_one():
     sidecars = lacking("n4", non_voters=1).run(17)
     sidecars.stopped = {"n4"}
-    reasons = sidecars.run(15).restart("n1").run(15).advice("n1", "n2").reasons
+    reasons = sidecars.run(15).restart("n1", store=True).run(15).advice("n1", "n2").reasons
     assert reasons[0].startswith("n4 is missing its data volume.")
 
 
 def test_turning_the_check_off_allows_restarts():
-    assert lacking("n2").configure(disabled={"address_changed"}).run(1).released() == {"n1", "n2", "n3"}
+    assert lacking("n2").configure(disabled=frozenset({"address_changed"})).run(1).released() == {
+        "n1",
+        "n2",
+        "n3",
+    }
 
 
 @pytest.mark.parametrize("node", ["n1", "n2", "n3"])
@@ -132,7 +136,7 @@ def test_the_page_about_a_lost_quorum_names_the_volume_and_the_other_voter():
     sidecars.dead, sidecars.leader = {"n2", "n3"}, ""
     page = alerts(sidecars.run(20), "n1")["RaftQuorumLost"]
     assert page.step.startswith("First repair the volume on n2")
-    assert "Start each voter that is down." in page.step
+    assert "Start any voter that is down." in page.step
     assert len(page.step) < 2 * LABEL_LENGTH - 30
 
 

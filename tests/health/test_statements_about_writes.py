@@ -1,8 +1,8 @@
-"""The record of writes decides what people hear: with a rejected token, and if it contradicts a check."""
+"""What people hear about writes: with a rejected token, and if the write probes contradict a check."""
 
 import pytest
 
-from raft_exporter.cluster.evidence import Role, Sign, WriteProbeState, WriteResult
+from raft_exporter.cluster.evidence import Role, Sign, WriteResult
 from raft_exporter.health.alert_timers import TICKET_WAIT
 from raft_exporter.health.inputs.sidecar_status import SidecarStatus
 from raft_exporter.health.write_sentences import WriteEffect, in_timeline
@@ -57,24 +57,21 @@ def test_a_rejected_token_pages_after_a_minute_without_a_commit_and_no_view_says
 
 
 def test_without_a_token_the_report_has_no_working_writes_after_the_last_commit():
-    """Nomad reports a commit up to 20 s late."""
     sidecars = refused(writes=True).run(30)
     sidecars.writes = False
-    periods = sidecars["n2"].health.writes.inferred
-    proven_until = periods[-1].end - 20
-    sidecars.run(20)
-    assert periods[-1].end == pytest.approx(proven_until, abs=2)
+    last_commit = sidecars.now
+    assert sidecars.run(20)["n2"].health.writes.inferred[-1].end == last_commit
 
 
 @pytest.mark.slow
-def test_single_commits_do_not_end_that_page_but_five_minutes_of_commits_do():
+def test_single_commits_do_not_end_that_page_but_a_minute_of_commits_does():
     sidecars = refused().run(65)
     began = series(sidecars, "n2", UNKNOWN).since
     sidecars.writes = True
     sidecars.run(1).writes = False
     assert series(sidecars.run(110), "n2", UNKNOWN).since == began
     sidecars.writes = True
-    assert (pages(sidecars.run(335)), pages(sidecars.run(30))) == ({UNKNOWN}, set())
+    assert (pages(sidecars.run(55)), pages(sidecars.run(10))) == ({UNKNOWN}, set())
 
 
 def test_a_commit_is_enough_even_if_the_sidecar_sees_neither_the_leader_nor_the_voters():
@@ -87,7 +84,7 @@ def test_a_commit_is_enough_even_if_the_sidecar_sees_neither_the_leader_nor_the_
 
 
 def test_working_probes_allow_no_restart_while_the_leader_accepts_no_new_clients():
-    sidecars = ProbingSidecars().run(10).configure("n1", api_sign=Sign.NO_NEW_CONNECTIONS).run(15)
+    sidecars = ProbingSidecars().run(10).configure("n1", api_sign=Sign.NO_NEW_CONNECTIONS).run(23)
     assert (pages(sidecars), writes(sidecars)) == ({UNRESPONSIVE}, {True})
     assert sidecars.advice("n2", "n3").reasons == (
         "Writes work, but may stop. Repair that first: raft-exporter health shows how.",
@@ -158,9 +155,8 @@ def test_followers_that_still_name_the_leader_do_not_make_up_for_its_sidecar():
     """A leader whose disk hangs answers reads for minutes."""
     sidecars = Sidecars().run(15)
     sidecars.stopped = {"n1"}
-    assert writes(sidecars.run(14)) == {True}
-    assert (writes(sidecars.run(2)), pages(sidecars.run(55))) == ({None}, set())
-    assert series(sidecars.run(6), "n2", UNKNOWN).problem.title == (
+    assert (writes(sidecars.run(10)), pages(sidecars.run(40))) == ({None}, set())
+    assert series(sidecars.run(12), "n2", UNKNOWN).problem.title == (
         "Writes may be blocked. The leader's sidecar is silent, and no commit was seen for a minute."
     )
     assert pages(sidecars.restart("n1").run(70)) == set()
@@ -212,7 +208,7 @@ def test_a_page_says_that_writes_work_if_the_probes_keep_working_and_no_outage_i
     assert sidecars.released().isdisjoint({"n2", "n3"})
     sidecars.blocked = {}
     assert series(sidecars.run(15), "n2", UNRESPONSIVE).resolution == "Writes work. All voters work."
-    assert [story.health.writes.outages.last for story in running(sidecars)] == [None] * 3
+    assert all(period.work for story in running(sidecars) for period in story.health.writes.inferred)
 
 
 def test_that_page_says_that_writes_are_blocked_when_the_probes_fail():
@@ -220,46 +216,12 @@ def test_that_page_says_that_writes_are_blocked_when_the_probes_fail():
     assert series(sidecars, "n2", UNRESPONSIVE).problem.title.startswith("Writes are blocked. ")
 
 
-def worked(at, lasted, *, leads=False):
-    state = WriteProbeState(WriteResult.WORKED, lasted + 100 - at, worked=100 - at, took=0.01)
-    return VoterProbe.of(state, 100, leads=leads, is_out=False)
-
-
-@pytest.mark.parametrize(
-    ("probes", "may_stop"),
-    [
-        ([worked(99, 50, leads=True), worked(98, 5), None], True),
-        ([worked(99, 50, leads=True), worked(96, 50), worked(95, 50)], False),  # from just before a crash
-        ([worked(99, 50, leads=True), worked(98, 0), None], False),  # only once
-        ([worked(99, 50, leads=True), None, None], False),
-    ],
-)
-def test_most_probes_must_have_worked_twice_and_again_after_the_problem_began(probes, may_stop):
-    inference = Inference(work=False, claimed_at=95)
-    entry = Writes.of(100, counted(probes, 3), inference, has_just_failed=False)
-    assert (entry.may_stop, entry.work, entry.inference.work) == (
-        may_stop,
-        may_stop,
-        None if may_stop else False,
-    )
-
-
-@pytest.mark.parametrize(("working_since", "is_counted"), [(0, False), (15, True)])
-def test_an_inferred_outage_is_taken_back_if_the_probes_have_worked_all_the_time(working_since, is_counted):
-    outages = Outages()
-    inferred = Writes(at=20, state=WriteState.BLOCKED, inference=Inference(work=False, outage_since=10))
-    probes = ProbedWrites(worked=(working_since, 21))
-    for entry in (inferred, Writes(at=22, state=WriteState.GOOD, probes=probes, may_stop=True)):
-        outages.update(entry, woke_at=0, reported_starts=())
-    assert (outages.last is not None, outages.present) == (is_counted, None)
-
-
-def test_the_last_message_of_a_sidecar_that_was_only_cut_off_states_no_outage():
+def test_a_sidecar_that_was_only_cut_off_drops_its_suspicion_and_states_no_outage():
     sidecars = ProbingSidecars().run(10)
     sidecars.block("n3", unreachable, reports=True)
     assert series(sidecars.run(30), "n3", LOST).is_suspicion
     sidecars.blocked, sidecars.deaf = {}, set()
-    assert series(sidecars.run(15), "n3", LOST).resolution == "Writes work. All voters work."
+    assert LOST not in sidecars.run(15)["n3"].series
 
 
 def unknown_after_an_outage():

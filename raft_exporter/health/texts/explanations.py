@@ -8,12 +8,12 @@ from raft_exporter.cluster.observation_log import WINDOW
 from raft_exporter.cluster.states import REASONS, State
 from raft_exporter.health.alerts.gravity import Gravity
 from raft_exporter.health.checks import causes, connections, large_packets, leader, quorum, slow_writes
-from raft_exporter.health.checks.check import CheckInput, Finding
+from raft_exporter.health.checks.check import Cause, CheckInput, Finding, HealthCheck
 from raft_exporter.health.checks.members import PEER_FLAPPING
 from raft_exporter.health.checks.node import DISK_FULL, NODE_ISOLATED
 from raft_exporter.health.checks.writes_unknown import LEADER_UNWATCHED, why_blind
 from raft_exporter.health.history.slow_writes import present_latency
-from raft_exporter.health.inputs.templates import IF_SAFE
+from raft_exporter.health.inputs.templates import IF_SAFE, TemplateContext
 from raft_exporter.health.moment.faults import crashes_of
 from raft_exporter.health.moment.moment import ClusterMoment
 from raft_exporter.health.moment.writes import Work
@@ -27,10 +27,17 @@ from raft_exporter.health.texts.names import about_known, names_of
 from raft_exporter.health.texts.voter_texts import Advice, of_members_and_links
 from raft_exporter.health.write_sentences import joined
 
-FREE_LEADERS_DISK: Final = f"{causes.FULL_DISK.step} As a last resort, stop it with kill -9 {IF_SAFE}."
+FREE_LEADERS_DISK: Final = (
+    f"{causes.FULL_DISK.step} As a last resort, stop the server with kill -9 {IF_SAFE}."
+)
 _OF_LEADER: Final = leader.LEADER_UNRESPONSIVE, leader.LEADER_STALLED, leader.APPLY_STALLED
 _OF_FORWARDING: Final = {connections.PORT_OF_LEADER, connections.NOT_FORWARDED, leader.PROBES_FAIL}
 """The causes that failed links to the leader can explain."""
+_WITHOUT_NAME: Final[dict[Cause | None, str]] = {
+    leader.PROBES_FAIL: "The write probes fail, and no server names the leader.",
+    leader.TOO_SLOW: "No server names the leader.",
+}
+"""The summaries that would make no sense without the leader's name."""
 _SEND_DIRECTLY: Final = "Until then, send clients directly to the leader."
 _SEND_ELSEWHERE: Final = "Until then, send clients to the other servers."
 _RESENT_WITHIN: Final = 60
@@ -57,7 +64,19 @@ def explanation_of(problem: PresentProblem, second: Second, inputs: CheckInput) 
         cause = connections.CANT_FORWARD
     members = (problem.peer,) if problem.peer else problem.members
     finding = Finding(cause=cause, members=members, detail=_detail(problem, second, inputs))
+    if check in _OF_LEADER and not problem.peer:
+        return _of_unnamed_leader(check, finding, inputs)
     return _of_leader(problem, finding, moment, inputs) if check in _OF_LEADER else finding
+
+
+def _of_unnamed_leader(check: HealthCheck, finding: Finding, inputs: CheckInput) -> Finding:
+    cause = finding.cause
+    about = TemplateContext(["the leader"], profile=inputs.sidecar.profile, is_name=False)
+    summary = _WITHOUT_NAME.get(cause, cause.summary if cause else "") or check.summary
+    return finding._replace(
+        specific_summary=about.text(summary.replace("leader {member}", "leader")),
+        specific_step=check.step_for(cause, about),
+    )
 
 
 def _of_links(peer: str, moment: ClusterMoment, inputs: CheckInput) -> Finding:
@@ -70,7 +89,8 @@ def _of_links(peer: str, moment: ClusterMoment, inputs: CheckInput) -> Finding:
 def _of_member(problem: PresentProblem, moment: ClusterMoment, inputs: CheckInput) -> Finding:
     """Return the cause of a ticket, with what this sidecar knows about the member."""
     peer, state, cause = problem.peer, inputs.state, cause_of(problem.peer, moment)
-    member, other_id = state.members.get(peer), state.identities.other_id(peer)
+    member = state.members.get(peer)
+    other_id = state.identities.other_id(peer) if member else ""
     is_offline = cause is OFFLINE and member is not None and member.detected.state is State.OFFLINE
     return Finding(
         cause=None if cause in {OFFLINE, STALLED} else cause,
@@ -109,8 +129,8 @@ def _of_leader(
 def _detail(problem: PresentProblem, second: Second, inputs: CheckInput) -> str:
     """Return the figures and names for the text of a problem whose cause is known."""
     moment, cause = second.moment, problem.cause
-    if cause is leader.MOST_EXPIRED:
-        return f"New clients can't connect to {names_of(inputs, moment.witnesses.showing(Sign.EXPIRED))}."
+    if cause is leader.MOST_EXPIRED and (expired := moment.witnesses.showing(Sign.EXPIRED)):
+        return f"New clients can't connect to {names_of(inputs, expired)}."
     if cause in {connections.NOT_FORWARDED, connections.NO_FORWARDING, connections.NOT_IN_GOSSIP}:
         failing = moment.witnesses.showing(Sign.REQUESTS_FAIL)
         effect = "fail" if failing else "get a redirect"
@@ -143,8 +163,7 @@ def with_lost_packets(
     """
     moment, past = second.moment, second.past
     members = [peer for peer in moment.sights if peer in inputs.state.members]
-    suspects = (peer for peer in members if past.of(Symptom.LOSES_PACKETS, peer).calm < _RESENT_WITHIN)
-    host = next(suspects, None)
+    host = next((peer for peer in members if _may_lose_packets(peer, second, inputs)), None)
     if host is None or problem.subject not in {WRITES, RISK, *moment.faults}:
         return finding
     found = {(peer, cause_of(peer, moment)) for peer in moment.faults} - {(host, causes.HOST_SILENT)}
@@ -152,3 +171,13 @@ def with_lost_packets(
         return finding
     silent = [peer for peer in members if past.of(Topic.OUT, peer).calm < _RESENT_WITHIN]
     return large_packets.described(inputs, host, silent or [host])._replace(members=finding.members)
+
+
+def _may_lose_packets(peer: str, second: Second, inputs: CheckInput) -> bool:
+    """The sign comes and goes, as the API of a new leader can hang too. So it counts while the fault lasts.
+
+    A short sign proves nothing: the API of a server that has really frozen seems to answer for some seconds.
+    """
+    sign, out = second.past.of(Symptom.LOSES_PACKETS, peer), second.past.of(Topic.OUT, peer).episode()
+    lasting = sign.at_least(inputs.state.thresholds.gone_after + 1)
+    return sign.is_true or lasting.calm < _RESENT_WITHIN or (out.is_true and lasting.end > out.start)

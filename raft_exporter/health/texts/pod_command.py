@@ -71,7 +71,7 @@ def with_pod_command(
 
 def _template(problem: Problem, sidecar: SidecarStatus) -> str:
     cause = problem.cause.name if problem.cause else ""
-    if problem.phase is Phase.UNVERIFIED:
+    if problem.phase is Phase.UNVERIFIED or not problem.members:
         return DOCTOR
     if problem.check is LEADER_STALLED:
         return _DELETE

@@ -53,14 +53,15 @@ def resolution_of(alert: Alert, writer: Writer) -> str:
     if moment.writes.work not in WORKING:
         last_word = NO_ALL_CLEAR if moment.writes.work is Work.BLOCKED else WriteEffect.UNKNOWN
         return last_word if problem.subject == WRITES else ""
+    rest = [*_still_wrong(second, inputs)]
     if problem.subject == WRITES:
-        beginning = _writes_are_back(alert, second)
-    elif problem.subject == RISK or _goes_on(alert, second):
-        beginning = WriteEffect.WORK
-    else:
-        ended = past_summary(problem.check.name, writer.name_of(problem))
-        beginning = joined(ended, "That is over.", WriteEffect.WORK)
-    return joined(beginning, *_still_wrong(second, inputs))
+        return joined(_writes_are_back(alert, second), *rest)
+    if problem.subject == RISK:
+        return joined(WriteEffect.WORK, *rest)
+    if _goes_on(alert, second):
+        return "" if ALL_WELL in rest else joined(WriteEffect.WORK, *rest)
+    ended = past_summary(problem.check.name, writer.name_of(problem))
+    return joined(ended, "That is over.", WriteEffect.WORK, *rest)
 
 
 def _goes_on(alert: Alert, second: Second) -> bool:
@@ -69,11 +70,8 @@ def _goes_on(alert: Alert, second: Second) -> bool:
     if problem.local and problem.local[0] not in moment.witnesses.seen:
         return True
     is_present = any(each.subject == problem.subject for each in second.problems)
-    return (
-        is_present
-        or problem.peer in moment.faults
-        or any(problem.peer in link for link in moment.links.failed)
-    )
+    has_failed_link = any(problem.peer in link for link in moment.links.failed)
+    return is_present or has_failed_link or problem.peer in moment.faults
 
 
 def _writes_are_back(alert: Alert, second: Second) -> str:

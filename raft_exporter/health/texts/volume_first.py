@@ -25,6 +25,7 @@ REPAIR_VOLUME: Final = (
     "First repair the volume on {member}: stop the server, and copy its data directory to a safe place. "
     f"{MOUNT_VOLUME}"
 )
+IN_OUTAGE: Final = f"{REPAIR_VOLUME} Start any voter that is down. {{unseal_too}} {causes.KEEP_DATA}"
 
 
 def volume_first(problem: Problem, state: ClusterState, sidecar: SidecarStatus) -> tuple[str, str] | None:
@@ -55,5 +56,5 @@ def _step(problem: Problem) -> str:
     if problem.check is QUORUM_AT_RISK:
         return f"{REPAIR_VOLUME} {{start_if_down}} {NO_RESTART}"
     if problem.check.is_about_writes:
-        return f"{REPAIR_VOLUME} Start each voter that is down. {{unseal_too}} {causes.KEEP_DATA}"
+        return IN_OUTAGE
     return f"{REPAIR_VOLUME} {{start_if_down}}"

@@ -8,7 +8,7 @@ import pytest
 from raft_exporter.cli.diagnosis.own_steps import reworded
 
 DOCTOR = "raft-exporter doctor"
-NOTIFICATIONS = Path(__file__).parents[2] / "health/alerts/notifications.txt"
+NOTIFICATIONS = Path(__file__).parents[2] / "health/texts/notifications.txt"
 
 
 @pytest.mark.parametrize(

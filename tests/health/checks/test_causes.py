@@ -3,8 +3,8 @@
 import pytest
 from msgspec.structs import replace
 
+from raft_exporter.cluster.evidence import Configuration as Members
 from raft_exporter.cluster.evidence import (
-    Assessment,
     LeaderHeard,
     NodeIdentity,
     Outcome,
@@ -17,7 +17,6 @@ from raft_exporter.cluster.evidence import (
     Timed,
     Timer,
 )
-from raft_exporter.cluster.evidence import Configuration as Members
 from raft_exporter.config.profiles import profile_of
 from raft_exporter.health.checks import CHECKS
 from raft_exporter.health.inputs.sidecar_status import SidecarStatus
@@ -35,13 +34,13 @@ from tests.cluster.story import (
     reaches,
     refused,
     report,
-    row,
     status,
     unanswered,
     unreachable,
 )
 from tests.health.checks.stories import ALL, TWO, advice, causes, healthy, leading
 from tests.health.sidecars import Sidecars
+from tests.health.texts.notifications import all_causes
 
 CLOSES = probe("n3", Outcome.BAD_ANSWER)
 EXPIRED = probe("n3", Outcome.BAD_ANSWER, sign=Sign.EXPIRED)
@@ -59,7 +58,8 @@ def test_the_causes_of_a_check_have_different_names_and_complete_texts():
 @pytest.mark.parametrize("system", ["consul", "nomad", "rqlite", ""])
 def test_a_system_without_a_seal_is_never_unsealed(system):
     about = TemplateContext(["n3"], profile=profile_of(system))
-    steps = [(each.name, about.step(each.step)) for check in CHECKS for each in (check, *check.causes)]
+    texts = (each for pair in all_causes() for each in pair if hasattr(each, "step"))
+    steps = [(each.name, about.step(each.step)) for each in texts]
     causes_with_a_seal = {"sealed", "not_active"}
     assert {name for name, step in steps if "unseal" in step.lower()} == causes_with_a_seal
 
@@ -82,7 +82,7 @@ def test_an_offline_voter_has_a_cause(system, evidence, cause):
     story = healthy(system)
     story.run(50.0, leading(), *TWO, *evidence)
     found = causes(story)
-    assert (found["peer_offline n3"], found["quorum_at_risk"]) == (cause, cause)
+    assert (found["peer_offline n3"], found["quorum_at_risk"]) == (cause, cause or "offline")
 
 
 @pytest.mark.parametrize(
@@ -97,7 +97,7 @@ def test_a_lost_quorum_has_the_cause_that_all_lost_voters_share(system, evidence
     story = healthy(system)
     story.run(50.0, leading(), probe("n1"), refused("n2"), evidence)
     assert causes(story)["quorum_lost"] == cause
-    step = story.verdict().suspected[0].step
+    step = story.verdict().suspected.step
     assert "Do not remove members or delete data." in step
     assert ("unseal" in step.lower()) is (system == "vault")
 
@@ -107,7 +107,7 @@ def test_a_lost_quorum_is_not_solved_when_the_lost_hosts_vanish():
     story.run(30.0, leading(), probe("n1"), refused("n2"), refused("n3"))
     gone = (probe(peer, Outcome.LOCAL_ERROR, None) for peer in ("n2", "n3"))
     story.run(60.0, status(Role.CANDIDATE, "", None), probe("n1"), *gone)
-    assert (story.names(), story.health.ending()) == ({"node_isolated n1"}, [])
+    assert not story.series["quorum_lost", ""].has_ended
 
 
 def test_a_proxy_does_not_hide_that_the_own_node_has_ended():
@@ -142,9 +142,9 @@ def test_no_member_may_restart_while_a_certificate_has_expired():
 
 
 def test_a_voter_without_contact_to_the_leader_does_not_count():
-    story = healthy()
-    leaderless = report("n3", checks=(("no_leader", ""),), assessment=Assessment(leaderless=True))
-    story.run(12.0, leading(), *ALL, leaderless)
+    sidecars = Sidecars()
+    sidecars.not_following = {"n3"}
+    story = sidecars.run(4)["n1"]
     assert story.verdict().quorum.failure_tolerance == 0
     assert advice(story, "n2").reasons[0] == "n3 has no contact with the leader."
 
@@ -171,7 +171,9 @@ def test_a_sidecar_that_has_never_seen_an_active_vault_counts_from_its_own_start
     story.run(3.0, status(Role.UNKNOWN, "", None, standby=True), *ALL, LeaderHeard())
     assert causes(story) == {}
     story.run(8.0, status(Role.UNKNOWN, "", None, standby=True), *ALL, LeaderHeard())
-    assert [(problem.check.name, problem.since) for problem in story.active] == [("no_leader", 0.0)]
+    assert [(problem.check.name, problem.since) for problem in story.verdict().pending] == [
+        ("no_leader", 0.0)
+    ]
 
 
 @pytest.mark.parametrize(
@@ -187,12 +189,11 @@ def test_a_leader_that_serves_no_requests_has_a_cause(system, api_up, cause):
 
 
 def test_the_yes_for_a_leader_with_a_full_audit_device_does_not_call_the_restart_useless():
-    story = healthy("vault")
-    story.table.inputs.up["node"] = True
-    for second in range(11, 25):
-        story.run(second, leading(), *ALL, RequestServed(served=False, waiting=second - 10.0))
-        story.take(reaches("n2", "n1", "n3"), reaches("n3", "n1", "n2"))
-    answer = advice(story, "n1")
+    sidecars = Sidecars(writes=True).configure(profile=profile_of("vault"))
+    for second in range(16):
+        sidecars.evidence["n1"] = [RequestServed(served=False, waiting=float(second))]
+        sidecars.run(1)
+    answer = sidecars.advice("n1", "n1")
     assert answer.reasons == ()
     assert answer.urgent.startswith("To do that, stop the server with kill -9")
     assert "Before it starts again, check each audit device" in answer.urgent
@@ -201,17 +202,17 @@ def test_the_yes_for_a_leader_with_a_full_audit_device_does_not_call_the_restart
 def test_a_follower_that_can_not_connect_to_its_leader_is_noticed():
     story = healthy(node=status())
     cut = (status(), LeaderHeard(), probe("n1"), probe("n3"), unreachable("n2"))
-    assert story.run(30.0, *cut) == []
-    story.run(31.0, *cut)
-    assert (story.state("n2"), causes(story)) == ("online", {"peer_unreachable n2": "one_way"})
-    story.run(35.0, status(), *ALL)
+    assert story.run(45.0, *cut) == [(18.0, "peer_unreachable n2")]
+    assert story.active[0].title == "n1 can't connect to the Raft port of n2. Requests through n1 may fail."
+    assert (story.state("n2"), causes(story)) == ("online", {"peer_unreachable n2": None})
+    story.run(50.0, status(), *ALL)
     assert causes(story) == {}
 
 
-def test_a_port_that_never_was_reachable_is_no_broken_connection():
+def test_a_port_that_never_was_reachable_opens_only_a_ticket():
     story = Story()
     story.run(90.0, status(), probe("n1"), probe("n3"), unreachable("n2"))
-    assert causes(story) == {}
+    assert story.names() == {"peer_unreachable n2"}
 
 
 @examples(
@@ -239,13 +240,11 @@ def test_gossip_has_time_to_find_a_member_that_returns():
 
 
 def test_another_sidecar_reports_the_cause_that_only_it_can_see():
-    story = healthy("consul", node=status())
-    checks, why = (("leader_unresponsive", "n2"),), (("leader_unresponsive", "n2", "gossip"),)
-    story.run(12.0, status(), *ALL, report("n2", row("n2", raft=0.1), checks=checks, causes=why))
-    (alert,) = story.verdict().problems
-    assert (alert.key, alert.cause.name) == (checks[0], "gossip")
-    assert names_all(alert.summary.lower(), "gossip", "n2")
-    assert story.health.report(story.table, story.now).causes == ()
+    sidecars = Sidecars().configure(profile=profile_of("consul"))
+    sidecars.evidence["n1"] = [ServerOpinion(failed_in_gossip=("n2", "n3"))]
+    (alert,) = sidecars.run(25)["n2"].verdict().notifications
+    assert (alert.key, alert.cause.name) == (("leader_unresponsive", "n1"), "gossip")
+    assert names_all(alert.summary.lower(), "gossip", "n1")
 
 
 NONVOTER = Members((N1, N2, replace(N3, suffrage=Suffrage.NONVOTER)))
@@ -269,12 +268,12 @@ NONVOTER = Members((N1, N2, replace(N3, suffrage=Suffrage.NONVOTER)))
 )
 def test_missing_voters_need_no_setting(opinion, members, facts):
     story = healthy()
-    assert story.run(69.0, opinion, members, leading(), *ALL) == []
-    story.run(71.0, leading(), *ALL)
+    assert story.run(65.0, opinion, members, leading(), *ALL) == []
+    story.run(72.0, leading(), *ALL)
     page, summary = story.summaries()
     assert ("left the cluster" if len(members.servers) < 3 else "n3 is not voting") in page
     first = "Add a voter." if len(members.servers) < 3 else "Wait a minute for the leader to promote n3"
-    assert worded(next(iter(story.active)), story.table, story.sidecar).step.startswith(first)
+    assert story.active[0].step.startswith(first)
     assert names_all(summary, *facts)
     story.table.roster.configured = 1
     story.run(75.0, leading(), *ALL)
@@ -367,15 +366,15 @@ def test_a_vault_that_steps_down_is_one_leader_change():
 def test_a_report_from_just_before_a_crash_does_not_suggest_a_firewall():
     sidecars = Sidecars()
     sidecars.dead, sidecars.deaf = {"n3"}, {("n1", "n3"), ("n2", "n3")}
-    pending = sidecars.run(1.5)["n1"].health.findings.pending
-    assert pending["peer_offline", "n3"].cause.name == "refused"
+    verdicts = [sidecars.run(0.5)["n1"].verdict() for _ in range(12)]
+    assert {each.cause.name for verdict in verdicts for each in verdict.pending} == {"refused"}
 
 
 def test_a_failed_connection_takes_the_cause_of_a_sign():
     sidecars = Sidecars(writes=True)
     sidecars["n1"].sidecar = SidecarStatus(api_sign=Sign.OTHER_CA)
     sidecars.blocked["n2", "n1"] = unreachable
-    assert sidecars.run(35)["n2"].health.findings.firing["peer_unreachable", "n1"].cause.name == "other_ca"
+    assert causes(sidecars.run(35)["n2"]) == {"peer_unreachable n1": "other_ca"}
 
 
 def test_a_late_packet_of_the_old_leader_is_no_election():

@@ -8,20 +8,28 @@ from msgspec.structs import replace
 
 from raft_exporter.cluster.evidence import Outcome, Server, Sign, StatusLost
 from raft_exporter.config.profiles import profile_of
-from raft_exporter.health.checks import CHECKS, quorum
+from raft_exporter.health.checks import quorum
 from raft_exporter.health.checks.leader import LEADER_STALLED
 from raft_exporter.health.checks.node import TEST_ALERT
 from raft_exporter.health.checks.slow_writes import COMMIT_SLOW
 from raft_exporter.health.inputs.sidecar_status import SidecarStatus
+from raft_exporter.health.inputs.templates import TemplateContext
 from raft_exporter.health.problems.problem import Phase, Problem
+from raft_exporter.health.texts import explanations, volume_first, voter_texts
 from raft_exporter.health.texts.isolation import NETWORK_OR_POWER
+from raft_exporter.health.texts.pod_command import with_pod_command
 from raft_exporter.views.verdict_metrics import _in_two_labels
 from tests.cluster.story import Story, examples, probe, unanswered, unreachable
 from tests.health.sidecars import Sidecars
+from tests.health.texts.notifications import all_causes, worded, writer_of
 
 FOR_HOSTS = re.compile(
     r"kill -9|systemctl|setup --|Ping |console|Keep \S+ stopped|\bStart |and start it\b|--force"
 )
+FURTHER_STEPS = [
+    *(NETWORK_OR_POWER.step, explanations.FREE_LEADERS_DISK, voter_texts.ONLY_SERVER_HANGS),
+    *(volume_first.IN_OUTAGE, *voter_texts.SHORT_STEPS.values()),
+]
 
 
 def in_pod(pod="vault-0", namespace="secrets", auto_unseal=False):
@@ -46,24 +54,27 @@ class Pods(Sidecars):
 
 @cache
 def all_steps(name, namespace):
-    servers = [Server(f"n{number}", f"{name}-{number}.internal:8201") for number in (1, 2, 3)]
-    table, sidecar = Story(*servers, node=servers[0]).table, in_pod(f"{name}-1", namespace)
-    problems = (
-        Problem(check=check, cause=cause, members=["n2"], own=True)
-        for check in CHECKS
-        if check is not TEST_ALERT
-        for cause in (None, *check.causes, *[NETWORK_OR_POWER] * (check is quorum.QUORUM_LOST))
+    """Return each step with the number of the pod that its command is about."""
+    servers = tuple(Server(f"n{number}", f"{name}-{number}.internal:8201") for number in (1, 2, 3))
+    writer = writer_of(in_pod(f"{name}-1", namespace), servers)
+    problems = (worded(writer, check, cause) for check, cause in all_causes() if check is not TEST_ALERT)
+    return [(each.step, (next(iter(each.members), "") or "n1")[1:]) for each in problems]
+
+
+def command_for(problem, sidecar=None, leader=""):
+    return with_pod_command(
+        "Wait.", problem, Story(*Pods.servers[:3], node=Pods.servers[0]).table, sidecar or in_pod(), leader
     )
-    return [worded(problem, table, sidecar).step for problem in problems]
 
 
 def test_no_step_asks_for_what_only_works_on_a_host():
-    assert [step for step in all_steps("vault", "secrets") if FOR_HOSTS.search(step)] == []
+    about = TemplateContext(["vault-2"], profile=in_pod().profile)
+    steps = [*(step for step, _ in all_steps("vault", "secrets")), *map(about.step, FURTHER_STEPS)]
+    assert [step for step in steps if FOR_HOSTS.search(step)] == []
 
 
 def test_each_replaced_phrase_is_still_in_a_step():
-    steps = [each.step for check in CHECKS for each in (check, *check.causes)]
-    steps += [NETWORK_OR_POWER.step, *AFTER_TICKET.values(), *quorum.SHORT_STEPS.values()]
+    steps = [each.step for pair in all_causes() for each in pair if hasattr(each, "step")] + FURTHER_STEPS
     assert [phrase for phrase in in_pod().profile.instead if not any(phrase in step for step in steps)] == []
 
 
@@ -71,9 +82,9 @@ def test_each_replaced_phrase_is_still_in_a_step():
     ("name", "namespace"), [("vault", "secrets"), ("v" * 61, "n" * 63)], ids=["usual", "longest"]
 )
 def test_each_notification_has_one_whole_command(name, namespace):
-    for step in all_steps(name, namespace):
+    for step, number in all_steps(name, namespace):
         (command,) = re.findall(r"kubectl .*?(?= first\. |$)", step)
-        assert f" {name}-2 -n {namespace}" in command
+        assert f" {name}-{number} -n {namespace}" in command
         assert command in " ".join(_in_two_labels(step))
 
 
@@ -151,14 +162,12 @@ def test_names_that_all_fail_are_a_fault_of_the_dns():
 
 def test_a_stall_that_is_unverified_gets_no_command_that_deletes_the_pod():
     problem = Problem(check=LEADER_STALLED, peer="n3", members=["n3"], phase=Phase.UNVERIFIED)
-    assert worded(problem, Pods()["n1"].table, in_pod()).step.endswith("-- raft-exporter doctor")
+    assert command_for(problem).endswith("-- raft-exporter doctor")
 
 
 def test_a_voter_that_has_left_is_named_by_its_seat():
     problem = Problem(check=quorum.QUORUM_AT_RISK, members=["vault-9"])
-    assert worded(problem, Pods()["n1"].table, in_pod()).step.endswith(
-        "kubectl describe pod vault-9 -n secrets"
-    )
+    assert command_for(problem).endswith("kubectl describe pod vault-9 -n secrets")
 
 
 @pytest.mark.parametrize(
@@ -166,12 +175,9 @@ def test_a_voter_that_has_left_is_named_by_its_seat():
 )
 def test_only_valid_names_enter_a_command(status):
     problem = Problem(check=quorum.QUORUM_AT_RISK, members=["n1"])
-    assert "kubectl" not in worded(problem, Pods()["n1"].table, status).step
+    assert "kubectl" not in command_for(problem, status)
 
 
-def test_slow_writes_without_a_cause_lead_to_the_leaders_pod_and_call_nobody_unavailable():
-    table, sidecar = Story(*Pods.servers[:3], node=Pods.servers[0]).table, in_pod()
-    unnamed = worded(Problem(check=COMMIT_SLOW, leader="n3"), table, sidecar)
-    assert unnamed.step.endswith("kubectl exec vault-2 -n secrets -c raft-exporter -- raft-exporter doctor")
-    named = worded(Problem(check=COMMIT_SLOW, leader="n3", members=["n3"]), table, sidecar)
-    assert named.title == "Writes are slow."
+def test_slow_writes_without_a_cause_lead_to_the_leaders_pod():
+    step = command_for(Problem(check=COMMIT_SLOW), leader="n3")
+    assert step.endswith("kubectl exec vault-2 -n secrets -c raft-exporter -- raft-exporter doctor")

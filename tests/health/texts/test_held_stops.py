@@ -5,6 +5,7 @@ from msgspec.structs import replace
 
 from raft_exporter.cluster.held_stops import stop_note, with_note, without_note
 from raft_exporter.cluster.override import MAX_TEXT
+from raft_exporter.health.texts.held_stops import held_stops_of
 from tests.health.sidecars import Sidecars
 
 MIDNIGHT = 20_000 * 86400.0
@@ -25,9 +26,8 @@ def without_n3():
     return sidecars
 
 
-def notices(sidecars, node):
-    story = sidecars[node]
-    return story.health.notices(story.table, story.health.verdict(story.table, story.now), story.now)
+def held_stops(sidecars, node):
+    return held_stops_of(sidecars[node].table, sidecars.now, sidecars[node].sidecar.unix_time)
 
 
 def pages(sidecars):
@@ -58,16 +58,16 @@ def test_a_shutdown_is_not_promised_to_be_cancelled():
 def test_the_page_forgets_a_cancelled_stop_and_stays_the_same_alert():
     sidecars = without_n3()
     hold(sidecars, "n1", "71")
-    before = sidecars.run(40)["n2"].health.exported.told
+    before = sidecars.run(40)["n2"].series[PAGE].since
     del sidecars["n1"].table.overrides["n1"]
     assert not any("systemd" in text or "cancel" in step for text, step in pages(sidecars.run(2)))
-    assert sidecars["n2"].health.exported.told == before
+    assert sidecars["n2"].series[PAGE].since == before
 
 
 def test_a_held_stop_in_a_healthy_cluster_is_shown_and_sends_nothing():
     sidecars = Sidecars(writes=True).configure(unix_time=WALL)
     hold(sidecars, "n1", "71")
-    assert notices(sidecars.run(40), "n2").held_stops.peers == ("n1",)
+    assert held_stops(sidecars.run(40), "n2").peers == ("n1",)
     assert not any(story.series for story in sidecars.stories.values())
 
 
@@ -81,7 +81,7 @@ def test_no_stop_is_announced_that_will_not_happen(change):
         sidecars.configure(unix_time=WALL + 700.0)
     else:
         sidecars.maintain("n2")
-    assert notices(sidecars.run(10), "n1").held_stops is None
+    assert held_stops(sidecars.run(10), "n1") is None
 
 
 def test_the_note_fits_after_the_longest_reason_and_can_be_removed():

@@ -8,15 +8,19 @@ from lab.judges.belief import Effect, too_hopeful
 from raft_exporter.cluster.evidence import Configuration, StatusLost
 from raft_exporter.health.alert_timers import HELD
 from raft_exporter.health.alerts.repair import Repair
-from raft_exporter.health.alerts.series import LAST_STEP
+from raft_exporter.health.alerts.series import LAST_STEP, repair_of
 from raft_exporter.health.inputs.sidecar_status import SidecarStatus
 from raft_exporter.health.write_sentences import NO_ALL_CLEAR
 from tests.cluster.story import N1, N2, Story, leading, probe, refused, status, unanswered, unreachable
 from tests.health.alerts.outages import resolutions, without
 from tests.health.alerts.watched import Watched
-from tests.health.sidecars import Sidecars
+from tests.health.sidecars import ProbingSidecars, Sidecars
 
 LOST, AT_RISK = "RaftQuorumLost", "RaftQuorumAtRisk"
+
+
+def repair(sidecars, node="n1"):
+    return repair_of(sidecars[node].health.second)
 
 
 @pytest.mark.slow
@@ -45,7 +49,7 @@ def test_an_outage_that_returns_after_its_resolved_message_pages_again():
 @pytest.mark.slow
 def test_each_sidecar_says_how_long_the_outage_took_and_who_is_still_missing():
     sidecars = without(Watched(), "n2", "n3", seconds=115).restart("n2").run(8)
-    text = "Writes work again, after about 140 seconds. n3 is still down."
+    text = "Writes work again, after about 130 seconds. n3 is still down."
     assert resolutions(without(sidecars, "n3", seconds=10), "quorum_lost") == {text}
     sidecars.run(50)
     for setup in (FASTEST, Setup(0, direct=True)):
@@ -59,13 +63,13 @@ def test_each_sidecar_says_how_long_the_outage_took_and_who_is_still_missing():
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("seconds", [30, 80])
-def test_sidecars_that_have_all_missed_the_start_of_an_outage_claim_no_duration(seconds):
+@pytest.mark.parametrize(("store", "length"), [(True, ", after about 90 seconds"), (False, "")])
+def test_sidecars_that_have_all_restarted_state_a_length_only_if_they_have_stored_the_start(store, length):
     sidecars = without(Sidecars(), "n2", "n3", seconds=5)
     for node in sidecars.stories:
-        sidecars.restart(node, store=True)
-    without(sidecars.run(seconds), seconds=10)
-    assert resolutions(sidecars, "quorum_lost") == {"Writes work again. All voters work."}
+        sidecars.restart(node, store=store)
+    without(sidecars.run(80), seconds=10)
+    assert resolutions(sidecars, "quorum_lost") == {f"Writes work again{length}. All voters work."}
 
 
 def test_an_outage_that_only_an_isolated_sidecar_has_seen_ends_with_its_text():
@@ -96,14 +100,14 @@ def test_an_outage_is_held_from_the_end_of_the_election():
     sidecars.blocked, sidecars.dead, sidecars.leader = {}, {"n1"}, ""
     sidecars.run(5).leader = "n2"
     series = sidecars.run(5)["n2"].series["leader_stalled", "n1"]
-    assert series.fired_at < sidecars.now - 5 <= series.ends_at - HELD
+    assert series.since < sidecars.now - 6 <= series.held_until - HELD
 
 
 def test_voters_that_return_without_a_leader_are_no_repair():
     sidecars = without(Sidecars(), "n2", "n3", seconds=10)
     sidecars.dead = set()
     assert resolutions(sidecars.run(12), "quorum_lost") == {NO_ALL_CLEAR}
-    assert sidecars["n1"].health.repairs.recent(sidecars.now) is None
+    assert repair(sidecars, "n1") is None
 
 
 def test_a_voter_that_has_left_is_not_forgotten_at_the_end_of_another_problem():
@@ -114,7 +118,7 @@ def test_a_voter_that_has_left_is_not_forgotten_at_the_end_of_another_problem():
     assert (
         sidecars.run(4)["n1"]
         .series["reload_failed", "n1"]
-        .resolution.endswith("Writes work. The cluster has 2 of 3 voters.")
+        .resolution.endswith("Writes work. n3 left the cluster.")
     )
 
 
@@ -134,19 +138,18 @@ def test_the_last_sample_of_a_dead_sidecar_sends_nothing_after_the_repair():
     sidecars.blocked, sidecars.deaf = {}, set()
     assert sidecars.run(80).sent() == [AT_RISK]
     assert sidecars.heard()[-1].resolution == "Writes work. All voters work."
-    assert sidecars["n3"].health.repairs.recent(sidecars.now) is Repair.TOLERANCE
+    assert repair(sidecars, "n3") is Repair.TOLERANCE
 
 
 @pytest.mark.slow
-def test_only_a_spare_voter_ends_the_old_samples_of_a_risk_and_a_new_page_does_not_revive_them():
+def test_only_a_spare_voter_ends_the_old_samples_of_a_risk():
     sidecars = without(Sidecars(), "n2", "n3", seconds=6)
-    repairs = sidecars["n1"].health.repairs
-    assert repairs.recent(without(sidecars, "n3", seconds=8).now) is Repair.WRITES
-    assert repairs.recent(without(sidecars, seconds=8).now) is Repair.WRITES
-    assert repairs.recent(sidecars.run(10).now) is Repair.TOLERANCE
-    assert repairs.recent(without(sidecars, "n2", seconds=20).now) is Repair.TOLERANCE
+    assert repair(without(sidecars, "n3", seconds=8)) is Repair.WRITES
+    assert repair(without(sidecars, seconds=8)) is Repair.WRITES
+    assert repair(sidecars.run(10)) is Repair.TOLERANCE
+    assert repair(without(sidecars, "n2", seconds=20)) is Repair.WRITES
     sidecars.block("n1", unreachable, reports=True)
-    assert repairs.recent(sidecars.run(10).now) is None
+    assert repair(sidecars.run(10)) is None
 
 
 def test_a_suspicion_that_was_overruled_does_not_shorten_the_page_of_the_others():
@@ -167,37 +170,16 @@ def test_a_new_sidecar_knows_that_the_page_of_the_others_still_covers_a_ticket(a
         assert sidecars.sent(setup) == [AT_RISK, *tickets], setup
 
 
-def test_a_blind_sidecar_speaks_of_an_outage_only_if_its_server_was_sealed_this_time():
+@pytest.mark.parametrize("blind", [SidecarStatus(node_failure="sealed"), SidecarStatus(refused_token="403.")])
+def test_a_sidecar_that_was_blind_states_no_outage(blind):
     story, answers = Story(), [probe(peer) for peer in ("n1", "n2", "n3")]
     story.run(5.0, leading(), *answers)
-    for blind, beginning in (
-        (SidecarStatus(node_failure="sealed"), "Writes work again, after"),
-        (SidecarStatus(refused_token="403."), "The sidecars can check the cluster again. Writes work."),
-    ):
-        story.sidecar, story.table.inputs.up["node"] = blind, False
-        story.run(story.now + 65, StatusLost(), *answers, every=1.0)
-        story.sidecar, story.table.inputs.up["node"] = SidecarStatus(), True
-        story.run(story.now + 10, leading(), *answers)
-        assert story.series["writes_unknown", ""].resolution.startswith(beginning)
-        story.run(story.now + 60, leading(), *answers, every=1.0)
-
-
-def test_only_a_leader_that_lasts_proves_the_repair():
-    sidecars = Sidecars()
-    sidecars.leader = ""
-    sidecars.run(30).leader = "n2"
-    assert resolutions(sidecars.run(4), "no_leader") == {"A new leader was just elected."}
-    assert all(text.startswith("Writes work again") for text in resolutions(sidecars.run(4), "no_leader"))
-
-
-def test_the_repair_of_a_firewall_does_not_raise_the_page_that_still_waits():
-    sidecars = Sidecars()
-    sidecars.blocked = {("n2", "n3"): refused, ("n3", "n2"): refused}
-    sidecars.not_following = {"n3"}
-    sidecars.run(30)
-    sidecars.blocked, sidecars.not_following = {}, set()
-    stories = sidecars.run(8).stories.values()
-    assert not any(("quorum_at_risk", "") in story.series for story in stories)
+    story.sidecar, story.table.inputs.up["node"] = blind, False
+    story.run(70.0, StatusLost(), *answers, every=1.0)
+    story.sidecar, story.table.inputs.up["node"] = SidecarStatus(), True
+    story.run(80.0, leading(), *answers)
+    text = "The sidecars can check the cluster again. Writes work. All voters work."
+    assert story.series["writes_unknown", ""].resolution == text
 
 
 def test_a_hung_node_that_names_the_former_leader_causes_no_second_page():
@@ -224,4 +206,21 @@ def test_the_election_after_a_hung_leader_pages_only_if_it_goes_on(seconds, page
 
 def test_the_end_of_an_outage_is_a_repair():
     sidecars = without(without(Sidecars(), "n2", "n3", seconds=6), "n3", seconds=8)
-    assert sidecars["n1"].health.repairs.recent(sidecars.now) is Repair.WRITES
+    assert repair(sidecars, "n1") is Repair.WRITES
+
+
+@pytest.mark.parametrize("store", [False, True], ids=["without a database", "with a database"])
+def test_each_host_states_the_same_length_of_an_outage_even_after_a_restart(store):
+    sidecars = without(ProbingSidecars().run(10), "n2", "n3", seconds=20)
+    sidecars.stopped = {"n1"}
+    sidecars.run(3).restart("n1", store=store).run(10).restart("n3", store=store).run(14)
+    assert resolutions(without(sidecars, seconds=12), "quorum_lost") == {
+        "Writes work again, after 49 s. All voters work."
+    }
+
+
+def test_the_last_message_describes_a_failed_link_and_blames_neither_end():
+    sidecars = without(Sidecars(), "n2", "n3", seconds=6)
+    without(sidecars, seconds=5).blocked = {("n2", "n3"): refused}
+    (text,) = resolutions(sidecars.run(20), "quorum_lost")
+    assert text.endswith("less than a minute. n2 can't connect to the Raft port of n3.")

@@ -5,23 +5,21 @@ After a change, run this file as a module to write them again, and read the diff
 
 import re
 import textwrap
+from functools import cache
 from pathlib import Path
 
 import pytest
-from msgspec.structs import replace
 
 from raft_exporter.cluster.evidence import StatusLost
 from raft_exporter.health.alerts.series import LABEL_LENGTH
-from raft_exporter.health.checks import CHECKS
-from raft_exporter.health.checks.causes import MAY_LEAD
-from raft_exporter.health.checks.check import Severity, Subject
-from raft_exporter.health.checks.quorum import QUORUM_LOST
+from raft_exporter.health.checks.check import Cause, Severity
 from raft_exporter.health.inputs.sidecar_status import SidecarStatus
-from raft_exporter.health.problems.problem import Problem
+from raft_exporter.health.moment.faults import Kind
 from raft_exporter.views.terminal.problems import first_and_later
 from tests.cluster.story import unanswered
-from tests.health.alerts.profiles import KEYS, PROFILES
 from tests.health.sidecars import Sidecars
+from tests.health.texts.notifications import all_causes, worded, writer_of
+from tests.health.texts.profiles import KEYS, PROFILES
 
 FILE = Path(__file__).with_name("notifications.txt")
 
@@ -61,37 +59,27 @@ INCIDENTS = {
 }
 
 
-def of_cause(story, check, cause, profile):
-    """Return the notification without the details, which depend on the incident."""
-    members = ["n2", "n3"] if check is QUORUM_LOST or (cause and cause.name == "broken_link") else ["n2"]
-    problem = Problem(
-        check=check, cause=cause, members=["n1"] if check.subject is Subject.NODE else members, own=True
-    )
-    may_lead = cause is not None and cause.name == MAY_LEAD.name
-    writes = Writes(state=WriteState.UNKNOWN if may_lead else WriteState.GOOD)
-    verdict = replace(story.health.verdict(story.table, story.now), writes=writes)
-    return with_writes(worded(problem, story.table, SidecarStatus(profile=profile)), verdict, 3)
-
-
 def of_all_causes():
     """Yield each notification. The words of each system are shown once for each cause."""
-    story, known = Sidecars()["n1"], set()
-    for check in CHECKS:
-        for cause in (None, *check.causes):
-            steps = {}
-            for system, profile in PROFILES.items():
-                if "{unseal}" in (cause or check).step and not profile.has_seal:
-                    continue
-                alert = of_cause(story, check, cause, profile)
-                steps.setdefault(alert.step, (", ".join(filter(None, (cause and cause.name, system))), alert))
-            yield from [*steps.values()][: 1 if cause and cause.name in known else None]
-            known.add(cause and cause.name)
+    writers = {system: writer_of(SidecarStatus(profile=each)) for system, each in PROFILES.items()}
+    known = set()
+    for check, cause in all_causes():
+        steps, name = {}, cause.name if isinstance(cause, Cause) else cause
+        for system, writer in writers.items():
+            if name != "sealed" or writer.inputs.sidecar.profile.has_seal:
+                alert = worded(writer, check, cause)
+                steps.setdefault(alert.step, (", ".join(filter(None, (name, system))), alert))
+        yield from [*steps.values()][: 1 if isinstance(cause, Cause) and name in known else None]
+        known.add(name)
+
+
+@cache
+def of_incidents():
+    return [(f"for {name}", each) for name, fault in INCIDENTS.items() for each in incident(**fault)]
 
 
 def written():
-    incidents = (
-        shown(f"for {name}", each) for name, fault in INCIDENTS.items() for each in incident(**fault)
-    )
+    incidents = (shown(heading, alert) for heading, alert in of_incidents())
     causes = (shown(heading and f"({heading})", alert) for heading, alert in of_all_causes())
     return "\n".join(
         ["# Incidents on Vault\n", *incidents, "# Each check and cause, without details\n", *causes]
@@ -120,17 +108,12 @@ def test_no_step_begins_with_a_condition_and_a_copy_precedes_each_loss_of_data()
 
 @pytest.fixture(scope="module")
 def steps_of_causes():
-    story = Sidecars()["n1"]
-    return {
-        of_cause(story, check, cause, profile).step
-        for check in CHECKS
-        for cause in (None, *check.causes)
-        for profile in PROFILES.values()
-    }
+    writers = [writer_of(SidecarStatus(profile=profile)) for profile in PROFILES.values()]
+    return {worded(writer, *each).step for writer in writers for each in all_causes()}
 
 
 def test_a_first_step_has_at_most_one_condition(steps_of_causes):
-    steps = steps_of_causes | {each.step for fault in INCIDENTS.values() for each in incident(**fault)}
+    steps = steps_of_causes | {alert.step for _, alert in of_incidents()}
     assert [step for step in steps if len(re.findall(r"(?i)\b(?:if|unless)\b", step)) > 1] == []
 
 
@@ -155,19 +138,21 @@ def test_voters_are_joined_with_or_only_in_a_prohibition():
 
 
 def test_a_page_without_a_known_cause_names_the_step_that_shows_the_log():
-    story, names_cause = (
-        Sidecars()["n1"],
-        {"data_lost", "two_clusters", "leader_stalled", "leader_deposed", "test_alert"},
-    )
-    for check in CHECKS:
-        if check.severity is Severity.CRITICAL and check.name not in names_cause:
-            step = of_cause(story, check, None, KEYS).step
+    names_cause = {"data_lost", "two_clusters", "leader_stalled", "leader_deposed", "test_alert"}
+    writer = writer_of(SidecarStatus(profile=KEYS))
+    for check, cause in all_causes():
+        if (
+            check.severity is Severity.CRITICAL
+            and check.name not in names_cause
+            and cause in {None, Kind.DOWN}
+        ):
+            step = worded(writer, check, cause).step
             assert re.search(r"raft-exporter doctor on (n\d|each voter)", step), step
 
 
 def test_each_command_in_the_steps_of_an_instance_selects_its_system():
-    table, sidecar = Sidecars()["n1"].table, SidecarStatus(profile=PROFILES["nomad"], instance="nomad")
-    steps = [worded(alert, table, sidecar).step for _, alert in of_all_causes()]
+    writer = writer_of(SidecarStatus(profile=PROFILES["nomad"], instance="nomad"))
+    steps = [worded(writer, *each).step for each in all_causes()]
     options = re.findall(r"raft-exporter (?!check-config|test-alert)[a-z-]+(.{,15})", " ".join(steps))
     assert set(options) == {" --system nomad"}
     assert max(map(len, steps)) <= 2 * LABEL_LENGTH - 70

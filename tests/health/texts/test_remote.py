@@ -8,17 +8,14 @@ from raft_exporter.health.texts.remote import CANT_JUDGE, MOVE_SIDECAR, ONLY_API
 from tests.cluster.story import Story, probe, unreachable
 
 
-def watched(*earlier, is_remote=True, leader="n1", **facts):
+def watched(*earlier, is_remote=True, leader="n2", **facts):
     """Return the doubt and the alerts of a sidecar whose probes get no answer."""
     story = Story()
     story.sidecar = SidecarStatus(is_remote=is_remote, **facts)
     story.take(*earlier)
-    node = NodeStatus(Role.LEADER if leader else Role.FOLLOWER, leader_id=leader, heartbeats=False)
+    node = NodeStatus(Role.FOLLOWER, leader_id=leader, heartbeats=False)
     story.run(80, node, *map(unreachable, ("n1", "n2", "n3")), every=1.0)
-    health, state, now = story.health, story.table, story.now
-    verdict = health.verdict(state, now)
-    status = health.status(state, verdict, health.notices(state, verdict, now), now)
-    return status.doubt.text, {key: each.problem for key, each in health.exported.series.items()}
+    return story.verdict().unknown, {key: each.problem for key, each in story.series.items()}
 
 
 def test_each_text_names_the_cause_and_the_alerts_stay():

@@ -5,8 +5,8 @@ import pytest
 from raft_exporter.cluster.evidence import RequestServed, Role, WriteResult
 from raft_exporter.views.problems import problem_texts
 from tests.cluster.story import names_all, unanswered
-from tests.health.alerts.profiles import KEYS
 from tests.health.sidecars import ProbingSidecars, Sidecars
+from tests.health.texts.profiles import KEYS
 
 
 def unserved(*full, **settings):
@@ -60,7 +60,7 @@ def test_a_yes_of_safe_to_restart_does_not_refer_to_that_command(instance):
     advice = unserved("n1", instance=instance).advice("n2", "n1")
     assert advice.safe
     assert advice.urgent.startswith("Free up disk space")
-    assert advice.urgent.endswith("stop it with kill -9.")
+    assert advice.urgent.endswith("stop the server with kill -9.")
 
 
 def test_a_refused_restart_keeps_its_condition():
@@ -68,32 +68,27 @@ def test_a_refused_restart_keeps_its_condition():
     assert (advice.safe, "safe-to-restart allows it" in advice.urgent) == (False, True)
 
 
-def test_a_page_does_not_warn_of_the_next_failure_while_writes_are_blocked():
+def test_no_problem_says_that_writes_still_work_while_they_are_blocked():
     sidecars = ProbingSidecars()
     sidecars.dead = {"n3"}
-    page = (
-        sidecars.run(20).all_probes(WriteResult.FAILED).run(8)["n1"].health.ledger.open["quorum_at_risk", ""]
-    )
-    assert (
-        f"{page.title} {page.text}"
-        == "The failure tolerance is 0. n3 is down. Writes through most servers fail."
-    )
+    problems = sidecars.run(20).all_probes(WriteResult.FAILED).run(8)["n1"].active
+    assert problems
+    assert not any("still work" in each.text + each.effect for each in problems)
 
 
-def test_a_suspicion_does_not_doubt_an_outage_that_the_probes_measure():
+def test_a_page_does_not_doubt_an_outage_that_the_probes_measure_while_the_leader_is_unknown():
     sidecars = ProbingSidecars().run(10).all_probes(WriteResult.FAILED)
     for node, story in sidecars.stories.items():
         sidecars.status[node], story.table.inputs.up["node"] = None, False
-    page = sidecars.run(65)["n1"].series["writes_unknown", ""].problem
-    assert page.title.startswith("Writes are blocked.")
-    assert "may be blocked" not in page.summary
+    page = sidecars.run(45)["n1"].series["leader_unresponsive", ""].problem
+    assert page.title == "Writes are blocked. The write probes fail, and no server names the leader."
+    assert page.step.startswith("Run raft-exporter doctor on the leader and on a follower")
 
 
 def test_the_views_show_the_leader_that_the_page_names():
     sidecars = unserved()
     sidecars.status = dict.fromkeys(sidecars.stories)
     view = fail_requests(sidecars, range(16, 24)).view("n2")
-    assert {each.leader for each in sidecars.verdicts()} == {None}
     assert (view.leadership, view.members[0].role) == (("n1", True), Role.LEADER)
     assert "The leader n1" in view.health.checks[0].title
 
@@ -102,5 +97,5 @@ def test_a_cluster_without_a_leader_does_not_also_have_one_that_serves_no_reques
     sidecars = unserved()
     sidecars.leader = ""
     health = fail_requests(sidecars, range(16, 28)).view("n2").health
-    assert [each.check for each in health.checks] == ["no_leader", "leader_unresponsive"]
+    assert [each.check for each in health.checks] == ["no_leader"]
     assert [each.related for each in problem_texts(health)] == [""]
