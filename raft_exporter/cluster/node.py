@@ -64,6 +64,8 @@ class Node:
     opinion: ServerOpinion = field(default_factory=ServerOpinion)
     committed_at: float = NEVER
     """When the node's commit index last grew."""
+    settled_at: float = NEVER
+    """When the node last had no log entry that waited for its commit."""
     previous_commit_at: float = NEVER
     """When the commit index grew for the second-to-last time. ``committed_at`` is the last time."""
     applied_at: float = NEVER

@@ -82,6 +82,8 @@ class SeenMember(Struct, frozen=True, omit_defaults=True):
     """Its sidecar has reported at some time."""
     abandoned: bool = False
     """The cluster was recovered without it."""
+    is_out_of_service: bool = False
+    """An operator has given it a maintenance, or an override other than ``online``."""
 
 
 class Probe(StrEnum):
@@ -117,6 +119,12 @@ class Symptom(StrEnum):
     FULL_DISK = auto()
     CANNOT_FORWARD = auto()
     """It can't forward requests to the leader, but may redirect them."""
+    PROBE_REFUSED = auto()
+    """The write probe is on, but can't tell, as when the server rejects its token."""
+    UNHEARD = auto()
+    """Its sidecar has seen neither its main loop work nor a commit, since that sidecar started."""
+    JUST_WOKEN = auto()
+    """Its sidecar has just started, or was paused or isolated. What it sees may be from before."""
     FAILED_IN_GOSSIP = auto()
     ABSENT_FROM_GOSSIP = auto()
     AT_LOOPBACK = auto()

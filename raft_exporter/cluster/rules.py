@@ -2,7 +2,7 @@
 
 ``Member.detect`` calls :func:`detect` with the member's evidence. ``facts.py`` defines the conditions, and
 the first rule whose condition holds gives the state. ``make docs`` copies the table to
-docs/development/architecture.md.
+docs/development/failure-detector.md.
 """
 
 from collections.abc import Callable
@@ -23,7 +23,7 @@ class Rule(NamedTuple):
     reason: Reason | None
     applies: Callable[[Facts], bool]
     text: str
-    """The condition for docs/development/architecture.md. T is HeartbeatTimeout, from 0.3 to 1 s."""
+    """The condition for docs/development/failure-detector.md. T is HeartbeatTimeout, from 0.3 to 1 s."""
 
 
 RULES: Final = (
