@@ -22,7 +22,8 @@ from tests.integration.scrape import PATIENCE
 WATCHED = ("n1", "n2")
 """The nodes that have sidecars."""
 
-_RUN = "import sys; sys.path.insert(0, sys.argv.pop(1)); from raft_exporter.cli import main; main()"
+RUN_PACKAGE = "import sys; sys.path.insert(0, sys.argv.pop(1)); from raft_exporter.cli import main; main()"
+"""Runs the raft-exporter of the directory in the first argument."""
 
 _ROUTES = (
     *("/-/healthy", "/-/ready", "/sd", "/api/v1/cluster", "/api/v1/health", "/api/v1/checkup"),
@@ -88,7 +89,7 @@ class Version:
         self.sidecars = {}
         for node, port in ports.items():
             flags = [f"--config={home}/c.yml", f"--observer=unix:{home / node}", f"--store={home / node}.db"]
-            program = ("-c", _RUN, str(package))
+            program = ("-c", RUN_PACKAGE, str(package))
             self.sidecars[node] = SidecarProcess(node, port, [*flags, *others], home, program)
         self.url = self.sidecars["n1"].url
 
@@ -122,6 +123,8 @@ class Version:
                 for name, labels, value, *_ in family.samples:
                     if name == "raft_cluster_leader_term" and not value:
                         continue  # it can remain from a moment that only one version has seen
+                    if name == "raft_cluster_repair":
+                        continue  # each version has its own rule for how long it remains
                     # The link of a notification may lead to any sidecar of the cluster.
                     is_link = name == "raft_cluster_alert" and labels.get("raft_url") in urls
                     shown = _comparable(labels, labels["raft_url"] if is_link else sidecar.url)

@@ -1,6 +1,6 @@
-"""An upgrade from the last release: both versions run side by side, and read each other's database."""
+"""An upgrade from the last release: the versions ignore each other's reports, and share the database."""
 
-from contextlib import asynccontextmanager
+import re
 
 import pytest
 
@@ -23,32 +23,45 @@ async def cluster(tmp_path):
         yield cluster
 
 
-@asynccontextmanager
-async def mixed(cluster, old):
-    """Run n1 with the old version and n2 with this one. Wait until both report all members as online."""
-    async with cluster.sidecar("n1", old) as n1, cluster.sidecar("n2", ROOT) as n2:
-        await cluster.until_detected((n1, {}), (n2, {}), within=4 * H)
-        yield n1, n2
+async def test_the_versions_see_each_other_as_silent_until_both_sidecars_are_upgraded(cluster, old):
+    async with cluster.sidecar("n2", ROOT) as n2:
+        async with cluster.sidecar("n1", old) as n1:
+            await cluster.until_detected((n1, {}), (n2, {}), within=4 * H)
+            await check_reports_are_ignored(cluster, n1, n2)
+        async with cluster.sidecar("n1", ROOT) as n1:
+            await cluster.until_detected((n1, {}), (n2, {}), within=4 * H)
+            await cluster.until_overridden(n1, n2, expected={}, within=4 * H)
+            rejected = await n2.rejected()
+            await check_overrides_are_exchanged(cluster, n1, n2)
+            await check_reports_are_used(cluster, n1, n2)
+            assert (await n1.rejected(), await n2.rejected()) == ({}, rejected)
+            for sidecar, other in ((n1, "n2"), (n2, "n1")):
+                assert await credible_reporters(sidecar) >= {other}
+                assert await sidecar.metric("raft_exporter_store_errors_total") == {}
 
 
-async def test_both_versions_understand_the_reports_and_overrides_of_each_other(cluster, old):
-    async with mixed(cluster, old) as (n1, n2):
-        began = cluster.clock.now
-        await check_overrides_are_exchanged(cluster, n1, n2)
-        await check_reports_are_used(cluster, n1, n2)
-        assert cluster.clock.now < began + LONG
-        await cluster.clock.run_to(began + LONG)
-        for sidecar, other in ((n1, "n2"), (n2, "n1")):
-            assert await sidecar.detected() == ONLINE
-            assert await sidecar.rejected() == {}
-            assert await sidecar.metric("raft_exporter_store_errors_total") == {}
-            labels = {"peer": other, "probe": "sidecar"}
-            assert await sidecar.metric("raft_peer_probe_failures_total", **labels) == {}
-            assert sum((await sidecar.metric("raft_peer_probes_total", **labels)).values()) > LONG / H
-            (reporter,) = (
-                each for each in (await sidecar.get("cluster"))["reporters"] if each["id"] == other
-            )
-            assert reporter["credible"]
+async def credible_reporters(sidecar):
+    return {each["id"] for each in (await sidecar.get("cluster"))["reporters"] if each["credible"]}
+
+
+async def check_reports_are_ignored(cluster, n1, n2):
+    await n1.override("n3", "ignore", 8 * H, "ann")
+    await n2.override("n4", "ignore", 8 * H, "bob")
+    await cluster.clock.run_to(cluster.clock.now + 5 * H)
+    assert ([*await n1.overrides()], [*await n2.overrides()]) == (["n3"], ["n4"])
+    hints = {}
+    for sidecar, other in ((n1, "n2"), (n2, "n1")):
+        assert (await sidecar.rejected()).keys() == {("version",)}
+        assert other not in await credible_reporters(sidecar)
+        assert re.search(f"receiving no reports.* peer={other} .* reason=version", sidecar.log.read_text())
+        checks = (await sidecar.get("checkup"))["checks"]
+        (check,) = (each for each in checks if each["name"] == f"sidecar of {other}")
+        assert (check["ok"], check["text"]) == (False, "no report")
+        hints[sidecar] = check["hint"]
+    assert hints[n1] == "check that it runs and that its port is reachable from here"
+    assert hints[n2].endswith("upgrade all sidecars of the cluster")
+    assert hints[n2] in n2.log.read_text()
+    await cluster.until_overridden(n1, n2, expected={}, within=5 * H)
 
 
 async def check_overrides_are_exchanged(cluster, n1, n2):
@@ -69,7 +82,7 @@ async def check_overrides_are_exchanged(cluster, n1, n2):
         events = [(each["kind"], each["peer"]) for each in await sidecar.events() if "override" in each]
         for peer in ("n3", "n4"):
             kinds = [kind for kind, member in events if member == peer]
-            assert kinds == ["override_set", "override_cleared", "override_set", "override_expired"]
+            assert kinds[-4:] == ["override_set", "override_cleared", "override_set", "override_expired"]
 
 
 async def check_reports_are_used(cluster, n1, n2):
@@ -125,8 +138,8 @@ async def test_the_stored_state_is_kept_in_an_upgrade(cluster, old):
             await cluster.until_detected((n1, offline), (n2, offline), within=4 * H)
             await cluster.set_state(PortState.OPEN, *links)
             await cluster.until_detected((n1, {}), (n2, {}), within=8 * H)
+            assert await n1.rejected() == {}
             for sidecar in (n1, n2):
-                assert await sidecar.rejected() == {}
                 assert await sidecar.metric("raft_exporter_store_errors_total") == {}
     assert sorted(path.name for path in cluster.home.glob("*.db*")) == ["n1.db", "n2.db"]
 
@@ -142,11 +155,13 @@ async def test_a_rollback_keeps_the_overrides_and_the_events(cluster, old):
             await cluster.until_overridden(n1, n2, expected=overrides, within=4 * H)
             await cluster.until_detected((n1, {}), (n2, {}), within=4 * H)
             assert (await n1.events())[: len(events)] == events
+            assert await n1.metric("raft_exporter_store_errors_total") == {}
     assert sorted(path.name for path in cluster.home.glob("*.db*")) == ["n1.db", "n2.db"]
 
 
-async def test_a_secret_on_only_one_sidecar_blocks_only_the_reports(cluster, old):
-    async with mixed(cluster, old) as (n1, n2):
+async def test_a_secret_on_only_one_sidecar_blocks_only_the_reports(cluster):
+    async with cluster.sidecar("n1", ROOT) as n1, cluster.sidecar("n2", ROOT) as n2:
+        await cluster.until_detected((n1, {}), (n2, {}), within=4 * H)
         config = cluster.config("n2")
         secret = cluster.home / "secret"
         secret.write_text("an-example-is-no-secret")
