@@ -11,7 +11,9 @@ from raft_exporter.cluster.state import ClusterState
 from raft_exporter.config import NodeConfig, ProbeConfig
 from raft_exporter.config.schema import AlertmanagerConfig
 from raft_exporter.health.checks import BY_NAME
+from raft_exporter.health.observing import local_faults
 from raft_exporter.health.pipeline import HealthChecks
+from raft_exporter.health.playback import Playback
 from raft_exporter.runtime.internal_errors import INTERNAL_ERRORS
 from raft_exporter.runtime.tasks import Tasks
 from raft_exporter.views.member_metrics import MemberMetrics
@@ -29,9 +31,9 @@ def bug(*_, **__):
 
 
 BUGS = {
-    "a condition": (findings, "CHECKS", [replace(BY_NAME["clock_differs"], condition=bug)]),
-    "the ledger": (Ledger, "enter", bug),
-    "the verdict": (HealthChecks, "verdict", bug),
+    "a condition": (local_faults, "CHECKS", [replace(BY_NAME["clock_differs"], condition=bug)]),
+    "the playback": (Playback, "until", bug),
+    "the verdict": (HealthChecks, "_verdict", bug),
     "the failure detector": (ClusterState, "detect", bug),
     "a scrape": (MemberMetrics, "collect", bug),
     "the report": (HealthChecks, "report", bug),

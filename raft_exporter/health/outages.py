@@ -72,8 +72,11 @@ class WriteRecord:
 
     def count(self, past: Past, seconds: int) -> None:
         """Count the last ``seconds``, if writes are interrupted. An interruption shows only after 2 s."""
-        if (lasted := past.of(Topic.INTERRUPTED)).is_true:
-            self.blocked_seconds += seconds + (NOTICED_AFTER if lasted.lasted < seconds else 0)
+        if past.of(Work.GOOD).is_true:
+            return  # a suspect leader interrupts nothing while the probes are quick
+        traces = (past.of(topic) for topic in (Topic.INTERRUPTED, Obstacle.ONE_PROBE_FAILS))
+        if lasted := [each.lasted for each in traces if each.is_true]:
+            self.blocked_seconds += seconds + (NOTICED_AFTER if max(lasted) < seconds else 0)
 
     def follow(self, past: Past, offset: float) -> None:
         """Take the recent periods from the ``past``. ``offset`` converts its times to Unix times."""
@@ -96,8 +99,20 @@ class WriteRecord:
         _rewrite(self.inferred, since + offset, _periods(working, proven, offset))
         probed = past.of(Topic.PROBED)
         unprobed = without([(since, past.now)], spans(probed))
-        measured = without(spans(blocked.overlapping(probed)), spans(unseen))
+        measured = without(spans(blocked.overlapping(probed), _pauses(past)), spans(unseen))
         _rewrite(self._probed, since + offset, _periods(without(working, unprobed), measured, offset))
+
+
+def _pauses(past: Past) -> Trace:
+    """Return when the write probes have waited just after a quick write. Steadily slow writes are no pause."""
+    quick_until = {end for _, end in past.of(Work.GOOD).spans}
+    interrupted = past.of(Topic.INTERRUPTED).overlapping(past.of(Topic.PROBED))
+    # If a single probe has waited and then failed, the fault may be that only its server can't forward.
+    doubted_from = {start for start, _ in past.of(Obstacle.ONE_PROBE_FAILS).spans}
+    pauses = (
+        span for span in interrupted.spans if span.start in quick_until and span.end not in doubted_from
+    )
+    return Trace(tuple(pauses), past.now).earlier(NOTICED_AFTER)
 
 
 def _periods(

@@ -314,7 +314,7 @@ class BlindSpot(Struct, frozen=True):
 
 
 class HealthView(Struct, frozen=True):
-    """The health of the cluster, as the sidecars agree on it.
+    """The health of the cluster, as the observations of all sidecars show it.
 
     ``checks`` are the active problems, the most important first. Those in ``confirming`` have not lasted long
     enough to be active. Those in ``ending`` are solved, but their alerts still fire.
@@ -401,7 +401,7 @@ class ClusterView(Struct, frozen=True):
     def leadership(self) -> tuple[str | None, bool | None]:
         """The leader's id, and whether the cluster has a leader.
 
-        Both usually come from ``health``, which has what the sidecars agree on. If the sidecars can't tell
+        Both usually come from ``health``, which uses all observations. If the sidecars can't tell
         whether there is a leader, both come from this node's own status. A sidecar that finds no working
         majority (``health.alone``) always uses ``health``.
         """
@@ -474,9 +474,9 @@ def _refusal(state: ClusterState, health: HealthChecks, verdict: Verdict, peer: 
 
 
 def _with_standing(member: MemberView, state: ClusterState, verdict: Verdict) -> MemberView:
-    """Return a member's API record with what the sidecars agree on about it.
+    """Return a member's API record with what the sidecars together know about it.
 
-    The sidecars agree on the member's role, whether the cluster can rely on it, and what happens if it fails.
+    That is the member's role, whether the cluster can rely on it, and what happens if it fails.
     """
     voter, role, leader = verdict.voters.get(member.id), member.role, verdict.leader
     if not member.own and leader is not None:

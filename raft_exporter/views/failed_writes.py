@@ -34,9 +34,10 @@ def failed_writes(verdict: Verdict) -> FailedWrites | None:
     own, witnesses = verdict.inputs.sidecar.write_probe, verdict.moment.witnesses
     failing = [peer for peer, seen in witnesses.seen.items() if seen.probe in {Probe.FAILS, Probe.LATE}]
     if failing and verdict.writes is False:
-        return FailedWrites(
-            "most servers", verdict.inputs.now - verdict.writer.observed(last_outage(verdict.past).start)
-        )
+        since = verdict.writer.observed(last_outage(verdict.past).start)
+        is_only_own = witnesses.seen.keys() == {verdict.writer.own}
+        through = own_name(verdict.inputs.state) if is_only_own else "most servers"
+        return FailedWrites(through, verdict.inputs.now - since)
     if own and own.has_failed and verdict.suspected:
         return FailedWrites(own_name(verdict.inputs.state), own.lasted)
     return None

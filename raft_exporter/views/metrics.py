@@ -177,13 +177,13 @@ NODE_THREAD_SATURATION: Final = Metric(
     f"Share of time that a hashicorp/raft thread is busy. main: main loop. fsm: state machine. {_UNKNOWN}",
     ("thread",),
 )
-# The metrics from here to ``ALONE`` export what the sidecars agree on, and the alert rules read most of them.
+# The metrics from here to ``ALONE`` export the sidecars' decisions, and the alert rules read most of them.
 # Their labels have a prefix, so that no label of a target collides with them.
 ALERT: Final = Metric(
     "raft_cluster_alert",
     _G,
     "The weight of each open alert. The whole part is raft_cluster_witness of this sidecar, 4 if "
-    "the problem needs no vote, or 0 if the sidecar is outvoted. The tenths rank the texts. "
+    "the problem is proven, or 0 after a suspicion has ended. The fraction ranks the texts. "
     "After the end of its problem, it stays for a minute, "
     "and is then 0 for five minutes. raft_title and raft_text say what is wrong. raft_step is the first "
     "step, which continues in raft_more. raft_section is the anchor in the runbook. The texts can change in "
@@ -201,9 +201,9 @@ ALERT: Final = Metric(
 WITNESS: Final = Metric(
     "raft_cluster_witness",
     _G,
-    "How much this sidecar knows. 4: it has the reports of most voters. 3: it has fewer. "
-    "2: it is still starting, has no list of members, or sees no lasting leader. 1: it finds no majority, "
-    "and too few sidecars confirm that. 0: its node is not a member. "
+    "How much this sidecar knows. 4: it can judge the cluster. 2: it has no proof that writes work. "
+    "1: it does not know the members, or it finds no majority and too few sidecars confirm that. "
+    "0: its node is not a member. "
     "The labels name its node, and the address at which it was scraped.",
     ("raft_peer", "raft_member", "raft_url"),
 )

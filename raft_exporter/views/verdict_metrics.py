@@ -33,7 +33,7 @@ _EXPORTED_IDS: Final = 4
 
 
 class VerdictMetrics:
-    """Exports what the sidecars agree on, as the gauges that the alert rules read."""
+    """Exports the alerts and what the sidecar knows, as the gauges that the alert rules read."""
 
     def __init__(
         self, state: ClusterState, health: HealthChecks, better_url: Callable[[], str] = str

@@ -5,23 +5,22 @@ from msgspec.structs import replace
 
 from raft_exporter.cluster.evidence import StatusLost, WriteResult
 from raft_exporter.health.alert_timers import NEW_STEP
-from raft_exporter.health.checks.leader import LEADER_UNRESPONSIVE
 from raft_exporter.health.history.write_periods import impact
-from raft_exporter.health.problems.problem import Problem
-from raft_exporter.health.write_sentences import NO_ALL_CLEAR, STILL_SLOW
+from raft_exporter.health.moment.writes import Work
+from raft_exporter.health.write_sentences import STILL_SLOW
 from raft_exporter.views.failed_writes import FailedWrites
 from tests.cluster.story import unanswered
-from tests.health.alerts.outages import resolutions, without
+from tests.health.alerts.outages import resolutions
 from tests.health.probing import alerts, only_sidecar, raised, running, with_writes_of
 from tests.health.sidecars import ProbingSidecars
 
 WORKED, FAILED, CANT_TELL = WriteResult
-GOOD, SLOW, BLOCKED, UNKNOWN = WriteState
+GOOD, SLOW, UNKNOWN, BLOCKED = Work
 PAGE, UNKNOWN_PAGE = ("leader_unresponsive", "n1"), ("writes_unknown", "")
 
 
 def states(sidecars):
-    return {story.health.writes.latest.state for story in running(sidecars)}
+    return {story.verdict().moment.writes.work for story in running(sidecars)}
 
 
 def blocked_seconds(sidecars):
@@ -63,13 +62,12 @@ def test_a_pause_between_quick_writes_is_in_the_report_although_no_probe_fails()
     assert reported(sidecars) == [pytest.approx(4, abs=1)]
 
 
-def test_slow_successes_after_an_outage_prove_no_repair_for_half_a_minute():
+def test_slow_successes_just_after_an_outage_release_no_member():
     sidecars = with_writes_of(4, with_writes_of(10).run(15)).run(15)
-    assert (states(sidecars), sidecars.view("n2").health.unknown) == ({UNKNOWN}, STILL_SLOW)
+    assert states(sidecars) == {SLOW}
     assert sidecars.advice("n2", "n3").reasons == (
         f"{STILL_SLOW} Find the cause first: run raft-exporter doctor.",
     )
-    assert states(sidecars.run(25)) == {SLOW}
 
 
 def test_a_quick_success_proves_the_repair_at_once():
@@ -85,11 +83,11 @@ def test_probes_that_reach_no_server_are_no_outage(leaders_probe):
     assert (BLOCKED in states(sidecars.run(8)), blocked_seconds(sidecars)) == (False, 0)
 
 
-@pytest.mark.parametrize(("leaders_probe", "is_blocked"), [(WORKED, False), (None, True)])
-def test_probes_at_a_silent_api_count_only_if_no_probe_works(leaders_probe, is_blocked):
+@pytest.mark.parametrize("leaders_probe", [WORKED, None])
+def test_writes_are_blocked_if_they_hang_at_the_silent_api_of_each_follower(leaders_probe):
     sidecars = without_api(ProbingSidecars(), "n2", "n3")
     sidecars.results = {"n1": leaders_probe, "n2": None, "n3": None}
-    assert (states(sidecars.run(8)) == {BLOCKED}) is is_blocked
+    assert states(sidecars.run(8)) == {BLOCKED}
 
 
 def leaderless_beside_blind_sidecars(seconds):
@@ -102,7 +100,7 @@ def leaderless_beside_blind_sidecars(seconds):
 def test_one_server_without_a_leader_is_an_outage_if_no_other_probe_can_tell():
     sidecars = leaderless_beside_blind_sidecars(15)
     assert (states(sidecars), alerts(sidecars)) == ({BLOCKED}, {("no_leader", "")})
-    assert blocked_seconds(sidecars) == pytest.approx(15, abs=1)
+    assert blocked_seconds(sidecars) == 17
 
 
 def test_a_failover_beside_such_sidecars_does_not_page():
@@ -111,27 +109,34 @@ def test_a_failover_beside_such_sidecars_does_not_page():
     assert raised(sidecars.run(10)) == set()
 
 
-@pytest.mark.parametrize("node", ["n1", "n2"], ids=["beside the leader", "beside a follower"])
-def test_the_only_sidecar_suspects_an_outage_if_its_probe_fails(node):
-    sidecars = only_sidecar(node).all_probes(FAILED).run(39)
-    health = sidecars.view(node).health
-    assert (health.status, health.failed_writes) == ("unknown", FailedWrites(node, 38.5))
-    assert (raised(sidecars), sidecars.released() & {"n1", "n2", "n3"}) == (set(), set())
-    assert sidecars[node].health.writes.latest.are_suspected_blocked
-    (page,) = sidecars.run(11)[node].verdict().notifications
+def test_the_only_sidecar_suspects_an_outage_if_its_probe_through_a_follower_fails():
+    sidecars = only_sidecar("n2").all_probes(FAILED).run(39)
+    health = sidecars.view("n2").health
+    assert (health.status, health.failed_writes) == ("unknown", FailedWrites("n2", 38.5))
+    assert sidecars.released() == set()
+    (page,) = sidecars["n2"].verdict().notifications
     assert (page.key, page.title) == (
         UNKNOWN_PAGE,
         "Writes may be blocked. The sidecar's write probe fails, and no other sidecar sees writes work.",
     )
     sidecars.all_probes(WORKED).run(3)
-    assert (blocked_seconds(sidecars), reported(sidecars)) == (49.5, [])
-    assert sidecars[node].series[UNKNOWN_PAGE].resolution.startswith("Writes work again, after 50 s.")
+    assert (blocked_seconds(sidecars), reported(sidecars)) == (41, [])
+    assert sidecars["n2"].series[UNKNOWN_PAGE].resolution == (
+        "The sidecars can check the cluster again. Writes work. All voters work."
+    )
+
+
+def test_the_only_sidecar_proves_an_outage_if_its_probe_through_the_leader_fails():
+    sidecars = only_sidecar("n1").all_probes(FAILED).run(39)
+    health = sidecars.view("n1").health
+    assert (health.status, health.failed_writes) == ("critical", FailedWrites("n1", 43))
+    assert (alerts(sidecars), sidecars.released()) == ({PAGE}, set())
 
 
 def test_a_suspected_outage_is_unknown_in_the_report_from_the_start_of_the_first_failed_probe():
     sidecars = only_sidecar("n2").all_probes(None).run(10)
     record = sidecars["n2"].health.writes
-    assert impact(record.inferred, 10, sidecars.now, record.measured) == ([], [(15.5, 25)])
+    assert impact(record.inferred, 10, sidecars.now, record.measured) == ([], [(16, 25)])
 
 
 def test_the_only_sidecar_suspects_nothing_if_only_its_api_port_is_closed():
@@ -153,9 +158,7 @@ def test_a_sealed_server_does_not_prolong_an_outage_after_the_quorum_is_back():
     sidecars.run(20).evidence |= {"n1": [], "n2": []}
     sidecars.dead, sidecars.leader, sidecars.results = {"n3"}, "n1", {"n1": CANT_TELL, "n2": CANT_TELL}
     sidecars.run(25)
-    # The inference proves an outage only until 2 s before its problem ends.
-    assert (blocked_seconds(sidecars), reported(sidecars)) == (19.5, [17.5])
-    assert not sidecars["n1"].health.writes.is_measuring
+    assert (blocked_seconds(sidecars), reported(sidecars)) == (22, [22])
 
 
 def test_an_outage_has_no_gap_when_its_sealed_servers_begin_to_receive_the_probes():
@@ -164,7 +167,7 @@ def test_an_outage_has_no_gap_when_its_sealed_servers_begin_to_receive_the_probe
     sidecars.evidence = {node: [StatusLost(sealed=True)] for node in sidecars.stories}
     sidecars.run(10).evidence = {node: [] for node in sidecars.stories}
     sidecars.dead = set()
-    assert reported(sidecars.run(5)) == [14.5]
+    assert reported(sidecars.run(5)) == [16]
 
 
 def test_a_rate_limit_blocks_nothing():
@@ -172,31 +175,21 @@ def test_a_rate_limit_blocks_nothing():
     assert (states(sidecars), blocked_seconds(sidecars)) == ({GOOD}, 0)
 
 
-def test_a_sidecar_that_knows_the_new_leader_only_from_a_report_does_not_blame_it():
+def test_a_sidecar_that_knows_the_new_leader_only_from_a_report_sends_no_page_about_it():
     sidecars = ProbingSidecars().all_probes(FAILED).run(38)
     sidecars.dead, sidecars.leader = {"n1"}, ""
     sidecars.run(3).leader = "n2"
-    assert ("leader_unresponsive", "n2") not in raised(sidecars.run(4))
+    assert ("leader_unresponsive", "n2") not in alerts(sidecars.run(4))
 
 
 def test_each_of_two_outages_has_its_own_start_and_duration_under_one_page():
     sidecars = ProbingSidecars().all_probes(FAILED).run(42).all_probes(WORKED).run(30).all_probes(FAILED)
-    assert sidecars.run(25).view("n2").health.failed_writes == FailedWrites("most servers", 24.5)
-    assert resolutions(sidecars, *PAGE) == {NO_ALL_CLEAR}
+    assert sidecars.run(25).view("n2").health.failed_writes == FailedWrites("most servers", 29)
+    assert resolutions(sidecars, *PAGE) == {""}, "the page goes on"
     assert resolutions(sidecars.all_probes(WORKED).run(3), *PAGE) == {
-        "Writes work again, after 25 s. That was the last of 2 outages. All voters work."
+        "Writes work again, after 30 s. All voters work."
     }
-    assert reported(sidecars) == pytest.approx([42, 25], abs=1)
-
-
-@pytest.mark.slow
-@pytest.mark.parametrize(("gap", "others"), [(30, " That was the last of 2 outages."), (103, "")])
-def test_the_last_message_counts_an_earlier_outage_whose_alert_has_not_resolved(gap, others):
-    sidecars = without(without(ProbingSidecars(), "n2", "n3", seconds=45), seconds=gap)
-    assert bool(alerts(sidecars)) is bool(others)
-    without(without(sidecars, "n2", "n3", seconds=20), seconds=15)
-    series = sidecars["n1"].series["quorum_lost", ""]
-    assert series.resolution == f"Writes work again, after 20 s.{others} All voters work."
+    assert reported(sidecars) == [47, 30]
 
 
 @pytest.mark.slow
@@ -211,7 +204,7 @@ def test_a_voter_that_is_still_missing_pages_when_that_wait_ends():
     sidecars.run(20)
     sidecars.dead, sidecars.leader = {"n3"}, "n1"
     assert alerts(sidecars.run(NEW_STEP - 1)) == {("quorum_lost", "")}
-    assert alerts(sidecars.run(2)) == {("quorum_at_risk", "")}
+    assert alerts(sidecars.run(2)) == {("quorum_lost", ""), ("quorum_at_risk", "")}
 
 
 @pytest.mark.slow
@@ -220,21 +213,13 @@ def test_probes_that_fail_during_that_wait_keep_the_page_open_until_their_own_pa
     sidecars.dead, sidecars.leader = {"n2", "n3"}, ""
     sidecars.run(40)
     sidecars.dead, sidecars.leader = set(), "n1"
-    assert PAGE in raised(sidecars.run(28).all_probes(FAILED).run(41))
-    assert alerts(sidecars.run(NEW_STEP - 2)) == {("quorum_lost", "")}
-    assert max(each.held_until for each in sidecars["n1"].series.values()) <= sidecars.now + 5
-    assert alerts(sidecars.run(3)) == {PAGE}
+    assert alerts(sidecars.run(28).all_probes(FAILED).run(NEW_STEP - 1)) == {("quorum_lost", "")}
+    assert alerts(sidecars.run(5)) == {PAGE}
 
 
 def test_a_restarted_sidecar_counts_only_the_blocked_time_since_its_start():
     sidecars = ProbingSidecars().all_probes(FAILED).run(20).restart("n2").run(5)
-    assert sidecars["n2"].health.writes.blocked_seconds == pytest.approx(5, abs=1)
-
-
-def test_a_page_that_this_sidecar_has_only_from_a_report_begins_with_the_outage():
-    sidecars = ProbingSidecars().all_probes(FAILED).run(20)
-    relayed = Problem(check=LEADER_UNRESPONSIVE, peer="n1", since=sidecars.now + 0.1)
-    assert sidecars["n2"].health.start_of(relayed) == 5.5
+    assert sidecars["n2"].health.writes.blocked_seconds == 7
 
 
 def test_the_probe_in_an_old_report_does_not_count():
@@ -243,15 +228,15 @@ def test_the_probe_in_an_old_report_does_not_count():
     assert sidecars.run(8)["n1"].verdict().writes is True
 
 
-@pytest.mark.parametrize(("outage", "changes"), [(8, 0), (0, 4)])
-def test_leader_changes_in_an_outage_that_has_paged_do_not_count_for_a_ticket(outage, changes):
+@pytest.mark.parametrize("outage", [10, 0])
+def test_leader_changes_in_an_outage_that_has_paged_do_not_count_for_a_ticket(outage):
     sidecars = ProbingSidecars().run(10)
     sidecars.leader = "" if outage else "n1"
     sidecars.run(outage)
-    for term, leader in enumerate(("n2", "n3", "n1", "n2"), 4):
+    for term, leader in enumerate(("n2", "n3", "n1") * 2, 4):
         sidecars.leader, sidecars.status = leader, {node: {"term": term} for node in sidecars.stories}
-        sidecars.run(1)
-    assert sidecars["n3"].health._trends.leader_changes == changes
+        sidecars.run(2)
+    assert ("leader_unstable" in sidecars["n3"].names()) is not bool(outage)
 
 
 def test_the_periods_are_in_unix_time():

@@ -50,6 +50,7 @@ def test_each_member_shows_what_happens_if_it_fails_now(down, expected):
         Server(each, f"{each}:1", Suffrage.NONVOTER if each == "n4" else Suffrage.VOTER) for each in peers
     )
     table.take(Configuration(tuple(servers)), 0.0)
+    health = HealthChecks()
     for tick in range(1, 9):
         table.take(NodeStatus(role=Role.LEADER, leader_id="n1"), float(tick))
         for peer in peers:
@@ -58,15 +59,16 @@ def test_each_member_shows_what_happens_if_it_fails_now(down, expected):
             result = ProbeResult(peer, ProbeKind.RAFT, outcome, trip, host_age=0.0, term=1, last_log_index=9)
             table.take(result, float(tick))
         table.detect(float(tick))
-    members = cluster_view(table, now=8.0, wall=0.0).members
+        health.update(table, float(tick))
+    members = cluster_view(table, now=8.0, wall=0.0, health=health).members
     assert {each.id: each.if_it_fails for each in members} == expected
 
 
 def test_a_check_of_this_sidecar_names_this_node_while_its_id_is_unknown():
     state, health = ClusterState(Thresholds.of(1.0), (), 0.0), HealthChecks()
-    health.update(state, 0.0)
-    health.update(state, 60.0)
-    (check,) = cluster_view(state, 60.0, 0.0, health).health.checks
+    for now in range(63):
+        health.update(state, now)
+    (check,) = cluster_view(state, 62.0, 0.0, health).health.checks
     assert "this node" in check.action
 
 

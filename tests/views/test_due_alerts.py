@@ -6,6 +6,7 @@ import pytest
 from msgspec.structs import replace
 
 from raft_exporter.cluster.evidence import WriteResult
+from raft_exporter.health.alert_timers import NEW_STEP
 from raft_exporter.storage.event_recorder import EventRecorder
 from raft_exporter.storage.events import EventLog
 from raft_exporter.views.api_responses import Event
@@ -70,7 +71,7 @@ def two_of_five_fail():
 def test_a_further_missing_voter_is_a_second_alert_and_a_relapse_is_none(again, pages):
     logs, sidecars = two_of_five_fail()
     sidecars.dead = {"n2", again}
-    sidecars.run(20)
+    sidecars.run(NEW_STEP + 5)
     assert len(logs.rows()) == pages
     assert f"n2 and {again} are down" in logs.rows()[-1]
 

@@ -37,10 +37,7 @@ from raft_exporter.cluster.override import IGNORE, Override
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.config.reloader import Reloads
 from raft_exporter.health.checks import CHECKS
-from raft_exporter.health.checks.members import PEER_OFFLINE
-from raft_exporter.health.checks.quorum import QUORUM_AT_RISK
 from raft_exporter.health.pipeline import HealthChecks
-from raft_exporter.health.problems.problem import Problem
 from raft_exporter.runtime.log_rate import LogRate
 from raft_exporter.runtime.logs import Output
 from raft_exporter.views.cluster_view import cluster_view
@@ -221,7 +218,9 @@ def test_timers_of_the_node() -> None:
 
 
 def test_cluster_metrics() -> None:
-    scrape = Scrape(watched())
+    table, health = watched(), HealthChecks()
+    health.update(table, NOW)
+    scrape = Scrape(table, health=health)
     assert [scrape.value("raft_cluster_members", suffrage=each) for each in Suffrage] == [2, 1, 0]
     assert scrape.value("raft_cluster_quorum") == 2
     assert scrape.value("raft_cluster_voters_online") == 2
@@ -229,36 +228,24 @@ def test_cluster_metrics() -> None:
     assert scrape.value("raft_configuration_index") == 4
 
 
-def with_active(problems):
-    """Return health checks whose active ones are the result of ``problems``."""
-    return type("Checks", (HealthChecks,), {"active": property(lambda _: problems())})()
-
-
 def test_an_active_check_is_1_unless_an_override_mutes_it() -> None:
-    table = watched()
-    active = [
-        Problem(check=PEER_OFFLINE, since=NOW - 9, peer="n3"),
-        Problem(check=QUORUM_AT_RISK, since=NOW - 9),
-    ]
+    sidecars = Sidecars(5)
+    sidecars.dead = {"n3", "n4"}
+    story = sidecars.run(20)["n1"]
 
     def checks(small=True) -> dict[tuple[str, str], bool]:
-        families = Exposition(
-            table,
-            now=lambda: NOW,
-            perf=lambda: 0.0,
-            wall=lambda: WALL,
-            lag=lambda: 0.0,
-            store_errors=lambda: 0,
-            health=with_active(lambda: active),
-        ).collect(small=small)
-        return {(check, peer): bool(value) for (check, peer), value in dict(families)[HEALTH_CHECK]}
+        constants = dict.fromkeys(("perf", "wall", "lag", "store_errors"), int)
+        exposition = Exposition(story.table, now=lambda: story.now, health=story.health, **constants)
+        samples = dict(exposition.collect(small=small))[HEALTH_CHECK]
+        return {(check, peer): bool(value) for (check, peer), value in samples}
 
-    assert checks() == {("peer_offline", "n3"): True, ("quorum_at_risk", ""): True}
-    table.overrides = {"n3": Override(0.0, "n1", IGNORE, WALL + 9, "ann", "planned work", "n3")}
-    assert checks() == {("quorum_at_risk", ""): True}
+    others = {("quorum_at_risk", ""): True, ("peer_offline", "n4"): True}
+    assert checks() == others | {("peer_offline", "n3"): True}
+    story.override("n3", IGNORE)
+    assert checks() == others
     every = checks(small=False)
     assert {check for check, _ in every} == {check.name for check in CHECKS}
-    assert [key for key, value in every.items() if value] == [("quorum_at_risk", "")]
+    assert {key for key, value in every.items() if value} == others.keys()
     assert every.keys() >= {
         ("quorum_lost", ""),
         ("disk_full", "n1"),

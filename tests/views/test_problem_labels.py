@@ -4,7 +4,7 @@ import pytest
 
 from raft_exporter.cluster.evidence import ServerOpinion, WriteResult
 from raft_exporter.config.profiles import profile_of
-from raft_exporter.health.alert_timers import SETTLED, TICKET_WAIT
+from raft_exporter.health.alert_timers import TICKET_WAIT
 from raft_exporter.health.alerts.series import LABEL_LENGTH
 from raft_exporter.health.checks import CHECKS
 from raft_exporter.health.inputs.templates import TemplateContext
@@ -104,8 +104,8 @@ def test_a_page_gets_another_label_when_the_writes_that_may_stop_do_stop():
     sidecars.block("n1", unreachable, ways=["in"])
     scrape = scraper(sidecars.run(25), "n2")
     assert worsened(scrape) == {("leader_unresponsive", "")}
-    sidecars.all_probes(WriteResult.FAILED).run(SETTLED + 2)
-    assert worsened(scrape) == {("leader_unresponsive", "true")}
+    sidecars.all_probes(WriteResult.FAILED).run(12)
+    assert worsened(scrape) == {("leader_unresponsive", ""), ("leader_unresponsive", "true")}
 
 
 def members(sidecars, node):
@@ -145,7 +145,7 @@ def test_an_isolation_gets_its_ticket_beside_a_lost_quorum_that_is_only_suspecte
     sidecars.block("n3", unreachable, reports=True)
     scrape = scraper(sidecars.run(14), "n3")
     assert weights(scrape).keys() == {("quorum_lost", "")}
-    sidecars.run(TICKET_WAIT + SETTLED)
+    sidecars.run(2 * TICKET_WAIT)
     assert weights(scrape).keys() == {("quorum_lost", ""), ("node_isolated", "n3")}
 
 
@@ -164,8 +164,8 @@ def test_a_sidecar_that_becomes_alone_calls_no_problem_solved_and_names_the_unre
     sidecars.run(20)
     assert ("quorum_at_risk", "") in weights(scrape)
     sidecars.block("n3", unreachable, reports=True)
-    sidecars.run(30 + TICKET_WAIT + SETTLED)
-    assert weights(scrape) == {("node_isolated", "n3"): 4.3, ("quorum_lost", ""): 1.3}
+    sidecars.run(30 + 2 * TICKET_WAIT)
+    assert weights(scrape) == {("node_isolated", "n3"): 4.4, ("quorum_lost", ""): 1.4}
     (lost,) = (labels for labels in scrape(metrics.ALERT) if labels[0] == "quorum_lost")
     assert "(10.0.0." in " ".join(lost)
 

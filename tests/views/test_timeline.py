@@ -133,10 +133,10 @@ def test_the_alert_of_a_sealed_server_begins_after_the_restart_time():
         return rows(events, health=[sidecars.view("n1").health], until=sidecars.now)
 
     sidecars.dead, sidecars.evidence["n3"] = {"n3"}, [StatusLost(sealed=True)]
-    during = after(35)  # the restart time counts from the last contact, a second before the problem
+    during = after(35)
     assert during[:2] == [
         "n3 is running, but sealed",
-        "page due after 29s: n3 is sealed. One more failure stops writes. (RaftQuorumAtRisk)",
+        "page due after 30s: n3 is sealed. One more failure stops writes. (RaftQuorumAtRisk)",
     ]
     sidecars.dead, sidecars.evidence["n3"] = set(), []
     later = after(10)

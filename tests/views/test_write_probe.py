@@ -112,7 +112,7 @@ def test_both_sets_have_the_results_the_latency_and_the_blocked_time(small):
     found = scraped(ProbingSidecars().run(30).all_probes(FAILED).run(20), probe, small=small)
     assert [found["raft_write_probes_total", result] for result in WriteResult] == [1, 2, 0]
     assert [found["raft_write_probe_duration_seconds_bucket", le] for le in ("0.01", "0.025")] == [0, 1]
-    assert found["raft_cluster_writes_blocked_seconds_total",] == pytest.approx(20, abs=1)
+    assert found["raft_cluster_writes_blocked_seconds_total",] == 22, "with 2 s before the first sign"
 
 
 def test_without_the_probe_there_is_no_series_that_claims_working_writes():

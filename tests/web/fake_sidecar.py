@@ -191,7 +191,7 @@ class FakeSidecar:
             overrides=self.overrides,
             acceptances=self.acceptances,
             save=AsyncMock(side_effect=lambda: self.stored),
-            report=ReportBatches(lambda: self.report and encode(self.report), lambda: 0.0).next,
+            report=lambda _is_whole: ReportBatches(lambda: self.report and encode(self.report), float).next(),
             evidence=self.evidence,
             checkup=self.checkup,
             restart_advice=self.restart_advice,

@@ -28,18 +28,16 @@ from tests.cluster.story import agreed
 from tests.serving import closed_port
 from tests.waiting import until
 
-FOUND = Weight(Witness.MOST_REPORTS, TextRank.FOUND)
+FOUND = Weight(Witness.MOST_REPORTS, TextRank.PRESENT)
 DOWN = agreed(PEER_OFFLINE, "n3", "web-3", "web-3 is offline: the Raft port refuses connections.")
 OFFLINE = AlertSeries(
-    Told("peer_offline", "n3"),
-    replace(DOWN, peer_label="n3", text="Writes still work.", step="Start web-3."),
+    replace(DOWN, text="Writes still work.", step="Start web-3."),
     FOUND,
     since=0.0,
-    fired_at=30.0,
     held_until=90.0,
 )
 ORIGIN = Origin(cluster="orders", url="http://10.0.0.1:19641")
-LOST = AlertSeries(Told("quorum_lost"), agreed(QUORUM_LOST), FOUND, since=0.0, fired_at=0.0)
+LOST = AlertSeries(agreed(QUORUM_LOST), FOUND, since=0.0, held_until=0.0)
 ALERTS = [{"labels": {}}]
 
 
@@ -137,7 +135,7 @@ def test_an_alert_of_the_cluster_names_no_member():
 
 
 def test_a_page_that_follows_a_milder_one_of_its_check_is_another_alert():
-    graver = LOST._replace(told=replace(LOST.told, worsened=True))
+    graver = LOST._replace(worsened=True)
     first, second = (alert(each, ORIGIN, now=0.0, wall=0.0)["labels"] for each in (LOST, graver))
     assert ("worsened" in first, second) == (False, first | {"worsened": "true"})
 

@@ -9,7 +9,7 @@ from typing import Final, NamedTuple
 from raft_exporter.cluster.evidence import NodeStatus, Role
 from raft_exporter.cluster.member import Member
 from raft_exporter.cluster.state import ClusterState
-from raft_exporter.cluster.states import NEVER, Reason
+from raft_exporter.cluster.states import Reason
 from raft_exporter.health.history.write_periods import Measurement
 
 STUCK: Final = 30.0
@@ -40,8 +40,6 @@ class WriteMeter:
         self._leader: _Leader | None = None
         self._is_outage = False
         """Whether this node has no leader, and the verdict has confirmed that the cluster takes no writes."""
-        self._settled_at = NEVER
-        """When this node last had no log entry that was waiting to be committed."""
 
     def update(
         self, state: ClusterState, now: float, *, work: bool | None, stuck_since: float | None
@@ -58,8 +56,6 @@ class WriteMeter:
             return []
         found = [self._election(state, status, now, work)]
         leads = status.role is Role.LEADER and state.reports.leader(state.thresholds, now) is None
-        if not leads or (status.last_log_index or 0) <= (status.commit_index or 0):
-            self._settled_at = state.node.status_at
         if leads:
             found.append(self._progress(state, own, status, stuck_since))
         return [each for each in found if each is not None]
@@ -112,7 +108,7 @@ class WriteMeter:
         """
         node, at = state.node, state.node.status_at
         main_loop = max(own.main_loop_heard_at, node.leader_since)
-        commits = max(self._settled_at, node.committed_at, node.leader_since)
+        commits = max(node.settled_at, node.committed_at, node.leader_since)
         call = at - status.applying_for
         queue = at if stuck_since is None else stuck_since
         blocked = [since for since in (commits, call) if at - since >= _PAUSE]

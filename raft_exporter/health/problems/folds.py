@@ -10,7 +10,6 @@ from typing import Final
 
 from raft_exporter.health.checks import causes
 from raft_exporter.health.checks.check import Key
-from raft_exporter.health.checks.leader import LEADER_UNRESPONSIVE, NO_LEADER
 from raft_exporter.health.checks.members import PEER_OFFLINE
 from raft_exporter.health.checks.node import DISK_FULL
 from raft_exporter.health.checks.quorum import QUORUM_AT_RISK
@@ -31,8 +30,7 @@ def folds_of(
     each problem to the main problem of its incident.
 
     ``is_blocked`` is whether writes are blocked. ``quorum_at_risk`` is then marked as ``REPEATED``, because
-    its warning that one more failure would stop writes is out of date. So is a leader that does not serve
-    requests, below ``no_leader``.
+    its warning that one more failure would stop writes is out of date.
     """
     shown: dict[Key, Problem] = {}
     folds = {}
@@ -40,7 +38,6 @@ def folds_of(
         first = shown.setdefault(incidents[problem.key], problem)
         if first is not problem:
             is_outdated = is_blocked and problem.check is QUORUM_AT_RISK
-            is_outdated |= first.check is NO_LEADER and problem.check is LEADER_UNRESPONSIVE
             folds[problem.key] = REPEATED if is_outdated or _is_named(problem, first) else RELATED
         elif any(other is not problem and other.title == problem.title for other in shown.values()):
             # For example, each server has a problem that says "All servers reject the sidecars' token".

@@ -1,8 +1,8 @@
 """Decides the status of the cluster in one word: ok, warning, critical or unknown.
 
 ``ok`` needs proof, so it is not enough that no check fails. If the proof is missing, the status has a
-"doubt": a text that says why the sidecar can't tell. The input is the verdict and its verdict. The command
-``health`` and the views show the result.
+"doubt": a text that says why the sidecar can't tell. The command ``health`` and the views show the
+result.
 """
 
 from collections.abc import Collection, Iterator, Sequence, Set
@@ -179,7 +179,7 @@ def _doubts_about_writes(
     if verdict.moment.writes.obstacle is Obstacle.ONE_PROBE_FAILS:
         yield Doubt(_SUSPECTED)
     outage = last_outage(verdict.past)
-    if outage.total >= _LONG_OUTAGE and 0 < outage.calm < _LASTING:
+    if verdict.writes and outage.total >= _LONG_OUTAGE and outage.calm < _LASTING:
         yield Doubt(_UNPROVEN_LEADER)
     if verdict.writes is None:
         yield from (
@@ -283,7 +283,9 @@ def _was_well(verdict: Verdict) -> bool:
     """Return whether the log has seen the pending problems begin, in a cluster without a recent page."""
     seen_from = verdict.writer.observed(verdict.past.of(Topic.WORKING).start)
     has_page = any(alert.opened.gravity > Gravity.WORK for alert in verdict.writer.second.alerts)
-    return not has_page and all(problem.since > seen_from for problem in verdict.pending)
+    members = (peer for problem in verdict.pending for peer in problem.members)
+    have_worked = all(verdict.past.of(Topic.WELL, peer).spans for peer in members)
+    return not has_page and have_worked and all(problem.since > seen_from for problem in verdict.pending)
 
 
 def _unknown_voters(state: ClusterState, verdict: Verdict) -> Iterator[Doubt]:
@@ -399,6 +401,8 @@ def _effect_of(
     """
     if verdict.writes is False:
         return Effect.WRITES_BLOCKED
+    if any(problem.check.meaning.about_data for problem in verdict.problems):
+        return Effect.AT_RISK  # that is known, and matters more than whether writes work
     if doubts_writes:
         return Effect.UNKNOWN
     problems = (each for each in (*verdict.problems, *verdict.pending) if each.check is not TEST_ALERT)

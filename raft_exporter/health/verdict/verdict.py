@@ -1,6 +1,6 @@
 """What the sidecars together know about their cluster at present: the leader, the quorum and the problems."""
 
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from functools import cached_property
 from typing import Final
 
@@ -10,6 +10,7 @@ from raft_exporter.cluster.evidence import Report
 from raft_exporter.cluster.observation import UNNAMED
 from raft_exporter.cluster.states import State
 from raft_exporter.health.alerts.gravity import Gravity
+from raft_exporter.health.alerts.open_alerts import next_alerts
 from raft_exporter.health.checks import importance
 from raft_exporter.health.history.slow_writes import present_latency
 from raft_exporter.health.maintenance import all_overrides, muted_members
@@ -124,11 +125,9 @@ class Verdict:
     def active(self) -> tuple[Problem, ...]:
         """The ``problems``, and a suspected one that has lasted long enough."""
         suspected = self.suspected
-        return (
-            (*self.problems, suspected)
-            if suspected and suspected.phase is not Phase.PENDING
-            else self.problems
-        )
+        if suspected is None or suspected.phase is Phase.PENDING:
+            return self.problems
+        return *self.problems, suspected
 
     def if_it_fails(self, peer: str) -> str:
         """Return a sentence that says what happens to writes if the member ``peer`` fails next.
@@ -149,12 +148,10 @@ class Verdict:
         if sum(voter.standing is not Standing.LOST for voter in others.values()) < needed:
             return QUORUM_IS_LOST
         counting = (other for other, voter in others.items() if voter.standing is Standing.COUNTS)
-        if (
-            sum(
-                other not in state.overrides or state.shown_state(other) is State.ONLINE for other in counting
-            )
-            < needed
-        ):
+        sure = sum(
+            each not in state.overrides or state.shown_state(each) is State.ONLINE for each in counting
+        )
+        if sure < needed:
             return ""
         return "Writes stop until a new leader is elected." if peer == self.leader else "Writes continue."
 
@@ -182,15 +179,19 @@ class Verdict:
             if is_shown and (each.check.affects_writes or not each.is_disabled):
                 problem = writer.worded(each._replace(active_in=0) if is_told else each)
                 yield self._with_alerts(self._with_mute(problem)), self._is_proven(each)
+        for each in self._unverified(present):
+            yield self._with_alerts(self._with_mute(writer.unverified(each))), True
+
+    def _unverified(self, present: Sequence[PresentProblem]) -> Iterable[PresentProblem]:
+        """Return the problems that are not ``present``, but whose alerts stay because nothing shows an end."""
+        second = self.writer.second
         keys, subjects = {each.key for each in present}, {each.subject for each in present}
-        for alert in second.alerts:
-            hidden = alert.latest
-            is_hidden = (
-                alert.needed_at == second.now and hidden.subject not in subjects and hidden.key not in keys
-            )
-            if is_hidden and alert.is_proven and writer.knows(hidden) and (hidden.local or not self.alone):
-                keys.add(hidden.key)
-                yield self._with_alerts(self._with_mute(writer.unverified(hidden))), True
+        # The alerts are those of the last whole second, and the evidence may have changed since.
+        alerts = next_alerts(second.alerts, second.problems, second.moment, second.now)
+        held = (alert.latest for alert in alerts if alert.is_proven and alert.needed_at == second.now)
+        absent = (each for each in held if each.subject not in subjects and each.key not in keys)
+        judged = (each for each in absent if each.local or not self.alone)
+        return {each.key: each for each in judged if self.writer.knows(each)}.values()
 
     def _is_proven(self, problem: PresentProblem) -> bool:
         return (

@@ -73,8 +73,7 @@ def test_a_sidecar_that_is_alone_or_has_failed_does_not_know_the_effect():
 def test_an_outage_does_not_warn_of_one_more_failure():
     sidecars = Sidecars()
     sidecars.blocked = {(node, "n1"): unanswered for node in sidecars.stories}
-    found = folds(sidecars.run(25), "n2")
-    assert (found["leader_stalled"], found["quorum_at_risk"]) == ("", "repeated")
+    assert folds(sidecars.run(25), "n2") == {"leader_stalled": "", "peer_stalled": "related"}
 
 
 def test_a_part_that_knows_more_is_listed_below_its_incident():

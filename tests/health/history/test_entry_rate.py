@@ -25,7 +25,7 @@ def test_a_new_sidecar_knows_no_usual_rate():
 
 
 def test_a_follower_measures_the_rate_of_the_cluster():
-    assert Sidecars(writes=True).run(8)["n2"].health.entries.present == 2
+    assert Sidecars(writes=True).run(8)["n2"].health.trends.entries.present == 2
 
 
 def test_an_unknown_log_has_no_present_rate():

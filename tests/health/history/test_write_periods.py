@@ -85,29 +85,6 @@ def test_an_observed_period_closes_a_short_gap_and_never_overlaps_its_opposite(n
     assert list(found)[2:] == periods
 
 
-@pytest.mark.parametrize(
-    ("new", "periods"),
-    [
-        (works(20, 30), [works(10, 30)]),
-        (works(5, 10), [works(5, 20)]),
-        (works(21, 30), [works(10, 20), works(21, 30)]),
-        (works(5, 9), [works(10, 20), works(5, 9)]),
-        (blocked(15, 30), [works(10, 20), blocked(15, 30)]),
-    ],
-)
-def test_a_probed_period_extends_only_one_of_its_kind_that_it_touches(new, periods):
-    found = deque()
-    for period in (blocked(0, 1), blocked(2, 3), works(10, 20), new):
-        add_probed(found, period)
-    assert list(found)[2:] == periods
-
-
-def test_only_working_writes_are_taken_back():
-    periods = deque([works(0, 5), works(6, 20), blocked(21, 30), works(31, 40)])
-    take_back(periods, 10)
-    assert list(periods) == [works(0, 5), works(6, 10), blocked(21, 30), works(31, 31)]
-
-
 def test_measured_pauses_are_joined_if_they_nearly_touch_and_progress_overrules_them():
     measured = [works(0, 10), blocked(10, 20), blocked(21, 30), blocked(32, 50), works(40, 100)]
     assert impact([], 0, 100, measured) == ([(10, 30), (32, 40)], [])

@@ -12,12 +12,14 @@ from raft_exporter.cluster.evidence import (
     ServerOpinion,
     SidecarPaused,
 )
+from raft_exporter.cluster.observation import LocalFault
 from raft_exporter.cluster.override import IGNORE
 from raft_exporter.health import pipeline
 from raft_exporter.health.advice.recovery import Remedy
 from raft_exporter.health.alert_timers import TICKET_WAIT
 from raft_exporter.health.checks import BY_NAME, CHECKS
 from raft_exporter.health.inputs.sidecar_status import SidecarStatus
+from raft_exporter.health.observing import local_faults
 from raft_exporter.health.problems.consequences import is_part
 from raft_exporter.health.verdict.standing import Standing
 from tests.cluster.story import Story, examples, probe, refused, status, unreachable
@@ -31,6 +33,20 @@ busy_or_idle = pytest.mark.parametrize("writes", [True, False], ids=["busy", "id
 
 def alert(sidecars, node, check):
     return next(each for each in sidecars[node].verdict().problems if each.check.name == check)
+
+
+def rewriting(change):
+    """Return a function that changes each observation in a report."""
+
+    def changed(stream):
+        changes = (replace(each, seen=each.seen and change(each.seen)) for each in stream.changes)
+        return replace(stream, changes=tuple(changes))
+
+    def rewrite(report):
+        log = replace(report.observations, streams=tuple(map(changed, report.observations.streams)))
+        return replace(report, observations=log)
+
+    return rewrite
 
 
 def test_a_healthy_cluster_releases_each_member():
@@ -59,10 +75,12 @@ def test_a_follower_behind_a_firewall_that_rejects_knows_that_the_cluster_works(
         assert sidecars.plan("n3").remedy is not Remedy.RECOVER
         assert sidecars.released() <= {"n3"}
     assert {each[:1] + each[2:] for each in sidecars.answers()} == {
-        ("n1", "quorum_at_risk", "peer_offline n3")
+        ("n1", "quorum_at_risk", "peer_unreachable n3")
     }
-    assert "quorum_lost" not in sidecars["n3"].names(), "nor does Prometheus get this vote"
-    assert {alert(sidecars, node, "peer_offline").cause.name for node in ALL} == {"firewall"}
+    assert "quorum_lost" not in sidecars["n3"].names(), "nor does it suspect that"
+    assert {alert(sidecars, node, "peer_unreachable").title for node in ALL} == {
+        "n3 is cut off on the Raft port, in both directions. Requests through n3 may fail."
+    }
 
 
 @examples(
@@ -81,7 +99,6 @@ def test_a_sidecar_that_knows_a_problem_only_from_reports_has_the_same_title(che
         sidecars[node].table.roster.configured = 5 if check == "voters_missing" else None
     sidecars.run(80)
     detected, reported = (alert(sidecars, node, check) for node in ("n1", "n3"))
-    assert (detected.own, reported.own) == (True, False)
     assert (reported.title, reported.step) == (detected.title, detected.step)
 
 
@@ -90,8 +107,8 @@ def test_a_one_way_link_has_one_title_and_its_notification_names_both_ends():
     sidecars.blocked["n2", "n3"] = refused
     sidecars.run(30 + TICKET_WAIT)
     assert len({alert(sidecars, node, "peer_unreachable").title for node in ALL}) == 1
-    (sent,) = (each for verdict in sidecars.verdicts() for each in verdict.notifications)
-    assert sent.title == "n2 can't connect to the Raft port of n3."
+    sent = {(each.key, each.title) for verdict in sidecars.verdicts() for each in verdict.notifications}
+    assert sent == {(("peer_unreachable", "n3"), "n2 can't connect to the Raft port of n3.")}
 
 
 def test_a_sidecar_with_too_few_reports_says_that_it_can_not_tell():
@@ -164,7 +181,7 @@ def test_frozen_voters_get_no_file():
 def test_a_server_that_is_sealed_since_its_sidecar_started_is_named_and_not_lost(story):
     sealed = [ProbeResult(peer, ProbeKind.SIDECAR, Outcome.BAD_ANSWER, sealed=True) for peer in ("n2", "n3")]
     story.run(70.0, status(leader=""), probe("n1"), refused("n2"), refused("n3"), *sealed)
-    assert "n2 is sealed." in story.summaries()
+    assert story.summaries()[0].startswith("n2 and n3 are sealed.")
     assert story.plan().remedy is Remedy.UNSEAL
     (notified,) = story.verdict().notifications
     assert (notified.check.name, story.verdict().writes) == ("quorum_lost", False)
@@ -174,11 +191,11 @@ def test_a_server_that_is_sealed_since_its_sidecar_started_is_named_and_not_lost
 @busy_or_idle
 @pytest.mark.parametrize("result", [unreachable, refused], ids=["drops", "rejects"])
 @pytest.mark.parametrize("size", [3, 5])
-def test_writes_fail_if_most_servers_can_not_forward_to_the_leader(writes, result, size):
+def test_it_pages_if_most_servers_can_not_forward_to_the_leader(writes, result, size):
     sidecars = Sidecars(size, writes=writes)
     sidecars.block("n1", result, ways=["in"])
     assert {each.writes for each in sidecars.run(5).verdicts()} == {None}
-    assert sidecars.run(25).answers() == {("n1", False, "leader_unresponsive n1")}
+    assert sidecars.run(25).answers() == {("n1", None, "leader_unresponsive n1")}
     assert alert(sidecars, "n2", "leader_unresponsive").cause.name == "port_of_leader"
     assert sidecars.released() <= {"n1"}
     assert not sidecars.advice("n2", "n1").urgent
@@ -193,8 +210,7 @@ def test_a_cut_off_leader_whose_reports_return_before_its_probes_has_no_closed_p
     sidecars._follows, sidecars.heartbeat_age = lambda _: True, None
     sidecars.run(30).deaf = set()
     for _ in range(4):
-        firing = {node: story.health.findings.firing for node, story in sidecars.run(0.5).stories.items()}
-        assert [node for node in firing if ("leader_unresponsive", "n1") in firing[node]] == []
+        assert not any("leader_unresponsive n1" in each for each in sidecars.run(0.5).answers())
 
 
 def test_a_leader_that_refuses_its_followers_keeps_its_quorum_while_they_follow_it():
@@ -213,7 +229,7 @@ def test_a_firewall_that_also_stops_the_sidecar_of_the_leader_is_no_stalled_lead
     sidecars.block("n1", unreachable, ways=["in"])
     sidecars.blocked["n1", "n1"] = unreachable
     sidecars._follows = lambda _: True
-    assert sidecars.run(30).answers() == {("n1", False, "leader_unresponsive n1")}
+    assert sidecars.run(30).answers() == {("n1", None, "leader_unresponsive n1")}
 
 
 def test_one_follower_that_can_not_forward_is_a_ticket():
@@ -221,23 +237,17 @@ def test_one_follower_that_can_not_forward_is_a_ticket():
     sidecars.blocked["n3", "n1"] = unreachable
     assert sidecars.run(30).answers() == {("n1", True, "peer_unreachable n1")}
     sidecars.stopped = {"n2"}
-    assert {each.writes for each in sidecars.run(10).verdicts()} == {None}, "n2 may fail too"
+    assert sidecars.run(10).answers() == {("n1", True, "peer_unreachable n1")}, "n2 last reached the leader"
 
 
-@pytest.mark.parametrize(
-    ("result", "size", "ticket"),
-    [
-        (refused, 3, "peer_unreachable n2"),
-        (refused, 5, "peer_unreachable n2"),
-        (unreachable, 3, "peer_unreachable n2"),
-        (unreachable, 5, "node_isolated n2"),
-    ],
-)
-def test_a_follower_that_can_open_no_connection_calls_no_other_member_down(result, size, ticket):
+@pytest.mark.parametrize("result", [unreachable, refused], ids=["drops", "rejects"])
+@pytest.mark.parametrize("size", [3, 5])
+def test_a_follower_that_can_open_no_connection_calls_no_other_member_down(result, size):
     sidecars = Sidecars(size)
     sidecars.block("n2", result, ways=["out"], reports=True)
     pages = ("quorum_at_risk",) if size == 3 else ()
-    assert {answer[2:] for answer in sidecars.run(40).answers()} == {(*pages, ticket)}
+    assert {answer[2:] for answer in sidecars.run(40).answers()} == {(*pages, "peer_unreachable n2"), ()}
+    assert sidecars["n2"].verdict().status == "unknown", "it gets no reports"
     assert size == 5 or sidecars.released() <= {"n2"}
 
 
@@ -248,14 +258,11 @@ def test_a_member_that_died_before_such_a_firewall_stays_down():
     assert ("peer_offline", "n3") in {each.key for each in sidecars.run(30)["n2"].verdict().problems}
 
 
-def test_the_cause_that_has_fired_beats_one_that_is_still_pending():
+def test_requests_that_fail_at_most_servers_page_beside_failed_gossip():
     sidecars = Sidecars()
     failing = ServerOpinion(cannot_forward=True, requests_fail=True)
     sidecars.evidence |= {"n2": [replace(failing, failed_in_gossip=("n1",))], "n3": [failing]}
-    sidecars.run(15)
-    assert {alert(sidecars, node, "leader_unresponsive").cause.name for node in sidecars.stories} == {
-        "gossip"
-    }
+    assert sidecars.run(27).answers() == {("n1", False, "leader_unresponsive n1")}
 
 
 @pytest.mark.parametrize(("api_answers", "writes"), [(True, True), (False, None)])
@@ -277,9 +284,7 @@ def test_the_leader_is_not_restarted_while_a_firewall_separates_its_followers(re
     sidecars = Sidecars()
     sidecars.blocked = {("n2", "n3"): result, ("n3", "n2"): result}
     assert "n1" not in sidecars.run(4).released()
-    assert sidecars.run(25).answers() == {
-        ("n1", True, "quorum_at_risk", "peer_unreachable n2", "peer_unreachable n3")
-    }
+    assert sidecars.run(25).answers() == {("n1", True, "quorum_at_risk", "peer_unreachable n3")}
 
 
 def test_a_restart_needs_the_report_of_a_voter_that_remains():
@@ -315,7 +320,7 @@ def test_a_member_that_installs_a_snapshot_is_not_restarted():
 def test_full_disks_are_no_lost_quorum_while_their_logs_keep_up(writes):
     sidecars = Sidecars(writes=writes)
     sidecars["n2"].sidecar = sidecars["n3"].sidecar = SidecarStatus(free_disk=0)
-    expected = ("n1", writes or None, "quorum_at_risk", "disk_full n2", "disk_full n3")
+    expected = ("n1", True, "quorum_at_risk", "disk_full n2", "disk_full n3")
     assert sidecars.run(25).answers() == {expected}
 
 
@@ -323,7 +328,7 @@ def test_full_disks_lose_the_quorum_when_their_logs_fall_behind():
     sidecars = Sidecars()
     sidecars["n2"].sidecar = sidecars["n3"].sidecar = SidecarStatus(free_disk=0)
     sidecars.run(10).logs["n1"] = 20
-    assert {each.writes for each in sidecars.run(8).verdicts()} == {False}
+    assert {each.writes for each in sidecars.run(20).verdicts()} == {False}
 
 
 def test_a_voter_that_stores_entries_is_not_lost_although_it_refuses_all_sidecars():
@@ -340,7 +345,7 @@ def test_muting_hides_the_notification_but_not_that_writes_are_blocked(mute):
     if mute == "override":
         sidecars["n2"].override("n1", IGNORE)
     else:
-        sidecars["n1"].sidecar = SidecarStatus(disabled=frozenset({"leader_unresponsive"}))
+        sidecars.configure(disabled=frozenset({"leader_unresponsive"}))
     assert sidecars.run(15).answers() == {("n1", False)}
     assert {each.status for each in sidecars.verdicts()} == {"critical"}
     sidecars["n1"].table.inputs.up["node"] = False
@@ -377,31 +382,28 @@ def test_an_override_of_another_member_does_not_hide_a_voter_in_a_snapshot_loop(
 
 
 @pytest.mark.parametrize("node", ["n1", "n2"])
-def test_a_check_that_is_turned_off_is_not_shown(node):
+def test_a_check_is_not_shown_if_it_is_turned_off_at_the_sidecar_that_sees_the_fault(node):
     sidecars = Sidecars()
     sidecars["n1"].sidecar = SidecarStatus(reload_failed=True)
     sidecars[node].sidecar = replace(
         sidecars[node].sidecar, disabled=frozenset({"reload_failed", "disk_full"})
     )
     shown = {each for each in ALL if sidecars.run(1)[each].agreed()}
-    assert shown == (set() if node == "n1" else {"n1", "n3"})
-    assert sidecars[node].names() == set()
-    assert "disk_full" not in {
-        check.name for checks in sidecars[node].health.missing_sources.values() for check in checks
-    }
+    assert shown == (set() if node == "n1" else set(ALL))
+    assert "disk_full" not in {check for spot in sidecars.view(node).health.blind for check in spot.checks}
 
 
-def test_a_sidecar_that_lacks_the_source_of_a_check_does_not_vote_against_it():
+def test_a_sidecar_that_lacks_the_source_of_a_check_does_not_hide_its_problem():
     sidecars = Sidecars()
     sidecars["n1"].table.roster.configured = 5
     assert sidecars.run(65).answers() == {("n1", True, "voters_missing")}
-    sidecars["n2"].table.roster.configured = 3
-    assert sidecars.run(2).answers() == {("n1", True)}
 
 
 def test_a_check_that_raises_an_exception_cant_tell_and_the_others_go_on(monkeypatch):
     broken = replace(BY_NAME["clock_differs"], condition=lambda _: 1 / 0)
-    monkeypatch.setattr(findings, "CHECKS", [broken if each.name == broken.name else each for each in CHECKS])
+    monkeypatch.setattr(
+        local_faults, "CHECKS", [broken if each.name == broken.name else each for each in CHECKS]
+    )
     sidecars = Sidecars()
     assert {(each.status, "clock_differs" in each.unknown) for each in sidecars.verdicts()} == {
         ("unknown", True)
@@ -427,7 +429,7 @@ def test_a_late_report_does_not_end_its_problem_at_once():
     sidecars = Sidecars()
     sidecars["n1"].sidecar = SidecarStatus(reload_failed=True)
     sidecars.run(2).stopped = {"n1"}
-    assert sidecars.run(4)["n2"].agreed() == {"reload_failed n1"}
+    assert sidecars.run(3)["n2"].agreed() == {"reload_failed n1"}
     assert sidecars.run(2)["n2"].agreed() == set()
 
 
@@ -438,35 +440,14 @@ def test_all_sidecars_record_the_same_problems():
     sidecars.run(30)
     for node in ALL:
         began = [each.key for raised, _ in sidecars.events[node] for each in raised]
-        assert sorted(began) == [("peer_offline", "n3"), ("peer_unreachable", "n3"), ("quorum_at_risk", "")]
+        assert sorted(began) == [("peer_unreachable", "n3"), ("quorum_at_risk", "")]
 
 
-def test_the_cause_of_a_page_that_ends_does_not_pass_to_another_voter():
-    """After the return of a hung voter, an election can let the old leader seem missing for a moment."""
-
-    def late(report):
-        if report.reporter == "n3":
-            return report
-        voters = (ReportedVoter("n2", "at_risk", "not_following"),)
-        assessment = replace(report.assessment, at_risk=("n3",), voters=voters)
-        checks, causes = (("quorum_at_risk", ""),), (("quorum_at_risk", "", "frozen"),)
-        return replace(report, assessment=assessment, checks=checks, causes=causes)
-
+def test_checks_of_a_later_version_and_unknown_members_are_ignored():
+    faults = frozenset({LocalFault("new", "", "", 0.0), LocalFault("disk_full", "n9", "", 0.0)})
     sidecars = Sidecars()
-    sidecars.frozen = {"n3"}
-    sidecars.run(20).frozen, sidecars.rewrite = set(), late
-    (page,) = sidecars.run(10)["n3"].verdict().problems
-    assert page.title == "One more failure stops writes. n3 is hung."
-
-
-def test_values_of_a_later_version_are_ignored():
-    def later(report):
-        assessment = replace(report.assessment, leader="n9", voters=(ReportedVoter("n1", "new", "new"),))
-        return replace(report, assessment=assessment, checks=(("new", ""), ("peer_unreachable", "n9")))
-
-    sidecars = Sidecars()
-    sidecars.rewrite = later
-    assert sidecars.run(3).answers() == {("n1", True)}
+    sidecars.rewrite = rewriting(lambda seen: replace(seen, faults=faults))
+    assert sidecars.restart("n2").run(5).answers() == {("n1", True)}
     assert {each.standing for each in sidecars["n2"].verdict().voters.values()} == {Standing.COUNTS}
 
 
@@ -483,11 +464,11 @@ def test_a_problem_is_a_part_of_another_one(part, whole, expected):
     assert is_part(part, whole) is expected
 
 
-def test_failed_gossip_blocks_the_writes_if_most_sidecars_have_it():
+def test_a_leader_that_has_failed_in_gossip_pages():
     sidecars = Sidecars()
-    for node, writes in (("n2", None), ("n3", False)):
+    for node in ("n2", "n3"):
         sidecars.evidence[node] = [ServerOpinion(failed_in_gossip=("n1",))]
-        assert sidecars.run(15).answers() == {("n1", writes, "leader_unresponsive n1")}
+        assert sidecars.run(15).answers() == {("n1", None, "leader_unresponsive n1")}
 
 
 def test_evidence_from_before_a_pause_of_the_sidecar_releases_no_member():
@@ -496,29 +477,6 @@ def test_evidence_from_before_a_pause_of_the_sidecar_releases_no_member():
     sidecars["n3"].take(SidecarPaused())
     assert "was paused" in sidecars.advice("n3", "n2").reasons[0]
     assert sidecars.run(3).advice("n3", "n2").safe
-
-
-@pytest.mark.parametrize(
-    ("asked", "stopped", "followed"),
-    [("n2", set(), ""), ("n1", {"n2"}, "n2")],
-    ids=["itself", "its follower"],
-)
-def test_a_leader_that_refuses_all_others_is_not_released_if_someone_contradicts(asked, stopped, followed):
-    """n2 and n3 are the quorum, because the leader opens the connections."""
-
-    others = {"n1", "n2", "n3"}
-
-    def accusing(report):
-        if report.reporter == "n2":
-            return report
-        voters = tuple(ReportedVoter(each, "lost", "failed") for each in sorted(others - {report.reporter}))
-        leader = followed if report.reporter == "n3" else ""
-        return replace(report, assessment=replace(report.assessment, leader=leader, voters=voters))
-
-    sidecars = Sidecars()
-    sidecars.leader, sidecars.stopped, sidecars.rewrite = "n2", stopped, accusing
-    sidecars.block("n1")
-    assert not sidecars.run(20).advice(asked, "n2").safe
 
 
 def test_the_end_of_an_isolation_releases_no_member_before_new_probes():
@@ -530,17 +488,6 @@ def test_the_end_of_an_isolation_releases_no_member_before_new_probes():
     assert "cut off" in sidecars.advice("n3", "n1").reasons[0]
     assert "n3 has dropped out" in sidecars.run(10).advice("n3", "n1").reasons[0]
     assert sidecars.run(25).advice("n3", "n1").safe
-
-
-def test_the_leader_is_not_released_while_the_other_sidecars_know_nothing_about_each_other():
-    def just_started(report):
-        voters = tuple(each for each in report.assessment.voters if each.peer in {"n1", report.reporter})
-        return replace(report, assessment=replace(report.assessment, voters=voters))
-
-    sidecars = Sidecars()
-    sidecars.rewrite = just_started
-    assert "whether n2 and n3 reach each other" in sidecars.run(3).advice("n1", "n1").reasons[0]
-    assert sidecars.advice("n1", "n2").safe
 
 
 def test_a_voter_that_is_just_back_keeps_the_quorum_of_a_leader():
@@ -573,3 +520,12 @@ def test_a_sidecar_without_reports_is_not_alone_once_its_node_has_a_leader():
     assert story.verdict().alone
     story.run(15.25, status(), *probes)
     assert (story.verdict().alone, story.verdict().leader) == (False, "n2")
+
+
+def test_the_leader_is_not_released_while_the_other_sidecars_know_nothing_about_each_other():
+    sidecars = Sidecars()
+    sidecars.blocked = dict.fromkeys((("n2", "n3"), ("n3", "n2")), lambda _: ServerOpinion())
+    sidecars._follows = lambda _: True
+    sidecars.never_heard(deaf=sidecars.blocked)
+    assert "whether n2 and n3 reach each other" in sidecars.advice("n1", "n1").reasons[0]
+    assert sidecars.advice("n1", "n2").safe

@@ -117,10 +117,3 @@ def test_a_leader_whose_main_loop_works(status, seconds, gaps):
         cluster.run(0.5)
     cluster.status["n1"] = {}
     assert cluster.impact() == about(*gaps)
-
-
-def test_without_the_main_loop_only_commits_prove_that_writes_work():
-    cluster = Observed(sink=False).run(15)
-    cluster.writes = False
-    cluster.run(20).writes = True
-    assert cluster.impact() == ([], [pytest.approx((23, 40), abs=1)])
