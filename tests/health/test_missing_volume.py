@@ -95,10 +95,11 @@ def test_the_end_of_its_sidecar_allows_no_restart(seconds):
     assert sidecars.run(20).released() <= {"n4"}
 
 
-def test_a_restarted_sidecar_remembers_the_ticket_of_a_stopped_one():
+@pytest.mark.parametrize("store", [False, True])
+def test_a_new_sidecar_learns_of_the_ticket_of_a_stopped_one(store):
     sidecars = lacking("n4", non_voters=1).run(17)
     sidecars.stopped = {"n4"}
-    reasons = sidecars.run(15).restart("n1", store=True).run(15).advice("n1", "n2").reasons
+    reasons = sidecars.run(15).restart("n1", store=store).run(15).advice("n1", "n2").reasons
     assert reasons[0].startswith("n4 is missing its data volume.")
 
 

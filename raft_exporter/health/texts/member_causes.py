@@ -23,7 +23,7 @@ _NO_MEMBER: Final = Cause(NODE_REMOVED.name, NODE_REMOVED.step, NODE_REMOVED.sum
 _BY_NAME: Final = {cause.name: cause for cause in causes.LOST}
 _USUAL: Final = {
     Kind.DOWN: OFFLINE,
-    Kind.GONE: causes.HOST_SILENT,
+    Kind.GONE: OFFLINE,
     Kind.FROZEN: causes.FROZEN,
     Kind.STALLED: STALLED,
     Kind.RECOVERING: causes.RETURNING,

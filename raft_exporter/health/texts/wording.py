@@ -16,7 +16,7 @@ from raft_exporter.health.checks.data_lost import DATA_LOST
 from raft_exporter.health.checks.leader import RECURRING
 from raft_exporter.health.checks.members import PEER_OFFLINE, VOTERS_MISSING
 from raft_exporter.health.checks.node import NODE_ISOLATED, SOURCE_DOWN, TEST_ALERT
-from raft_exporter.health.checks.quorum import QUORUM_AT_RISK
+from raft_exporter.health.checks.quorum import QUORUM_AT_RISK, QUORUM_LOST
 from raft_exporter.health.inputs.templates import TemplateContext, for_system
 from raft_exporter.health.moment.faults import Kind
 from raft_exporter.health.moment.moment import ClusterMoment
@@ -93,7 +93,8 @@ class Writer:
         step = finding.specific_step or check.step_for(finding.cause, about, abandoned=finding.abandoned)
         volume, step = volume_first(facts, inputs.state, inputs.sidecar) or ("", self._with_size(step, facts))
         effect = _effect(problem, finding, moment)
-        what = joined(_what_is_wrong(check, finding, about), volume)
+        is_guess = check is QUORUM_LOST and not moment.is_proven
+        what = joined(finding.specific_summary if is_guess else _what_is_wrong(check, finding, about), volume)
         of_writes = effect if check.affects_writes else None
         still_work = _is_known_to_work(moment) and not check.delivery.omits_writes_sentence
         return replace(

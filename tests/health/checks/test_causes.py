@@ -171,9 +171,8 @@ def test_a_sidecar_that_has_never_seen_an_active_vault_counts_from_its_own_start
     story.run(3.0, status(Role.UNKNOWN, "", None, standby=True), *ALL, LeaderHeard())
     assert causes(story) == {}
     story.run(8.0, status(Role.UNKNOWN, "", None, standby=True), *ALL, LeaderHeard())
-    assert [(problem.check.name, problem.since) for problem in story.verdict().pending] == [
-        ("no_leader", 0.0)
-    ]
+    assert story.verdict().suspected.check.name == "no_leader"
+    assert story.run(70.0, status(Role.UNKNOWN, "", None, standby=True), *ALL) == [(60.0, "no_leader")]
 
 
 @pytest.mark.parametrize(
@@ -227,7 +226,7 @@ def test_a_port_that_never_was_reachable_opens_only_a_ticket():
 def test_gossip_that_disagrees_with_raft_names_the_member_that_is_cut_off(node, failed, found):
     story = healthy("consul", node=node)
     story.run(35.0, ServerOpinion(failed_in_gossip=failed), node, *ALL)
-    assert causes(story) == {found: "gossip"}
+    assert causes(story) == dict.fromkeys((found, f"peer_unreachable {found[-2:]}"), "gossip")
     assert story.verdict().writes is not False
     assert not advice(story, found[-2:]).urgent
 
@@ -363,11 +362,11 @@ def test_a_vault_that_steps_down_is_one_leader_change():
     assert story.table.node.leader_changes_total == 2
 
 
-def test_a_report_from_just_before_a_crash_does_not_suggest_a_firewall():
+def test_a_report_from_just_before_a_crash_raises_no_problem_about_a_firewall():
     sidecars = Sidecars()
     sidecars.dead, sidecars.deaf = {"n3"}, {("n1", "n3"), ("n2", "n3")}
-    verdicts = [sidecars.run(0.5)["n1"].verdict() for _ in range(12)]
-    assert {each.cause.name for verdict in verdicts for each in verdict.pending} == {"refused"}
+    verdicts = [sidecars.run(1)["n1"].verdict() for _ in range(20)]
+    assert {each.cause.name for verdict in verdicts for each in verdict.problems} == {"refused"}
 
 
 def test_a_failed_connection_takes_the_cause_of_a_sign():

@@ -34,7 +34,7 @@ def test_a_lone_sidecar_names_the_lost_voters_and_keeps_its_doubt():
 
 def test_a_page_from_the_smaller_side_of_a_partition_says_that_the_other_side_may_work():
     page = survivor()["n2"].series[LOST].problem
-    assert page.title == "Writes may be blocked. n1 and n3 are unreachable from n2. The quorum is lost."
+    assert page.title == "Writes may be blocked. n1 and n3 are unreachable from n2."
     assert "If only this node is cut off, the cluster works." in page.text
 
 

@@ -2,9 +2,17 @@
 
 import pytest
 
-from raft_exporter.cluster.evidence import RequestServed, Role, WriteResult
+from raft_exporter.cluster.evidence import (
+    Configuration,
+    RequestServed,
+    Role,
+    Server,
+    ServerOpinion,
+    WriteResult,
+)
+from raft_exporter.config.profiles import profile_of
 from raft_exporter.views.problems import problem_texts
-from tests.cluster.story import names_all, unanswered
+from tests.cluster.story import N1, N2, names_all, unanswered
 from tests.health.sidecars import ProbingSidecars, Sidecars
 from tests.health.texts.profiles import KEYS
 
@@ -99,3 +107,37 @@ def test_a_cluster_without_a_leader_does_not_also_have_one_that_serves_no_reques
     health = fail_requests(sidecars, range(16, 28)).view("n2").health
     assert [each.check for each in health.checks] == ["no_leader"]
     assert [each.related for each in problem_texts(health)] == [""]
+
+
+def test_a_ticket_says_that_a_follower_that_gossip_has_lost_cannot_forward():
+    sidecars = Sidecars().configure(profile=profile_of("consul"))
+    sidecars.evidence["n3"] = [
+        ServerOpinion(failed_in_gossip=("n1", "n2"), cannot_forward=True, requests_fail=True)
+    ]
+    titles = [each.title for each in sidecars.run(30)["n1"].active]
+    assert "n3 can't forward requests to the leader." in titles
+
+
+def test_the_page_about_a_voter_at_the_loopback_address_has_the_step_of_its_ticket():
+    sidecars = Sidecars()
+    sidecars.not_following = {"n3"}
+    members = Configuration((N1, N2, Server("n3", "127.0.0.1:7000")), 2)
+    sidecars.evidence = {node: [members] for node in sidecars.stories}
+    page = sidecars.run(45)["n1"].series["quorum_at_risk", ""].problem
+    assert "n3 has a loopback address" in page.title
+
+
+def test_a_page_about_a_missing_leader_names_the_hosts_whose_name_server_fails():
+    sidecars = Sidecars().configure("n2", "n3", name_server_fails=True)
+    sidecars.leader = ""
+    page = sidecars.run(12)["n1"].series["no_leader", ""].problem
+    assert ("The name server is failing" in page.title, page.text) == (True, "Lookups fail on n2 and n3.")
+
+
+def test_a_stopped_voter_comes_before_a_failed_link_if_its_return_ends_the_outage():
+    sidecars = Sidecars()
+    sidecars.block("n2", ways=("in",))
+    sidecars.dead, sidecars.leader = {"n3"}, ""
+    (page,) = sidecars.run(20)["n1"].verdict().notifications
+    assert names_all(page.title, "n3 is down.", "Raft port of n2")
+    assert page.step.startswith("Writes resume when n3 is back. Check the service on n3")

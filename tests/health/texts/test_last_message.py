@@ -51,7 +51,7 @@ def test_each_sidecar_says_how_long_the_outage_took_and_who_is_still_missing():
     sidecars = without(Watched(), "n2", "n3", seconds=115).restart("n2").run(8)
     text = "Writes work again, after about 130 seconds. n3 is still down."
     assert resolutions(without(sidecars, "n3", seconds=10), "quorum_lost") == {text}
-    sidecars.run(50)
+    sidecars.run(85)
     for setup in (FASTEST, Setup(0, direct=True)):
         first, end, *_ = (each for each in sidecars.heard(setup) if each.name == LOST)
         assert (first.resolution, end.firing, end.resolution, end.description.endswith(LAST_STEP)) == (
