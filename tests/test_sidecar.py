@@ -16,10 +16,13 @@ from raft_exporter.cluster.observation_log import StoredLog
 from raft_exporter.cluster.override import Override
 from raft_exporter.cluster.saved_state import Memory, RememberedMember
 from raft_exporter.cluster.states import Reason, State
-from raft_exporter.config import Config, NodeConfig, PeerConfig, ProbeConfig, WebConfig
+from raft_exporter.config import Config, NodeConfig, PeerConfig, ProbeConfig, ReportsConfig, WebConfig
 from raft_exporter.config.schema import ClusterConfig, StoreConfig
 from raft_exporter.runtime.errors import StartError
+from raft_exporter.runtime.secret import Secret
 from raft_exporter.sidecar import Sidecar
+from raft_exporter.sources.sidecars.proof import OutgoingRequest
+from raft_exporter.sources.sidecars.report import decode
 from raft_exporter.storage.database import Stored
 from raft_exporter.storage.evidence_log import read_records
 from tests.cluster.observations import LED, N2, log_of
@@ -218,3 +221,20 @@ async def test_a_smaller_heartbeat_timeout_does_not_set_the_clock_back() -> None
     sidecar._detect()
     assert sidecar._now() >= before
     await sidecar.stop()
+
+
+@pytest.mark.parametrize(("has_secret", "nodes"), [(False, {"n1"}), (True, {"n1", "n2"})])
+async def test_the_whole_log_has_the_streams_of_others_only_with_a_secret(tmp_path, has_secret, nodes):
+    secret = tmp_path / "secret"
+    secret.write_text("an-example-is-no-secret")
+    reports = ReportsConfig(token_file=str(secret) if has_secret else None)
+    headers = {"Authorization": OutgoingRequest((Secret("an-example-is-no-secret"),)).authorization}
+    settings = replace(config(NodeConfig(id="n1", heartbeat_timeout=H)), reports=reports)
+    async with running(settings) as (sidecar, urls), ClientSession(urls[0], headers=headers) as session:
+        log = sidecar.state.observations
+        await until(lambda: log.streams)
+        log.merge("n2", log_of(N2, (range(5), LED)).excerpt(N2, 4), log.start - 60)
+        for query, expected in (("", {"n1"}), ("?whole_log=true", nodes)):
+            async with session.get(f"/api/v1/report{query}") as response:
+                sent = decode(await response.read(), 0, proved=True).report.observations
+            assert ({each.node for each in sent.streams}, sent.is_whole) == (expected, bool(query))

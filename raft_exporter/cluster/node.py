@@ -175,6 +175,8 @@ class Node:
 
     def add_status(self, status: NodeStatus, at: float) -> None:
         """Record the status that the node reported at the time ``at``, in place of its previous one."""
+        if (status.last_log_index or 0) <= (status.commit_index or 0):
+            self.settled_at = at
         applied = self.status.applied_index if self.status else None
         if status.applied_index is None or (applied is not None and status.applied_index > applied):
             self.applied_at = at

@@ -859,8 +859,6 @@ class ClusterState:
             node.previous_commit_at, node.committed_at = node.committed_at, at
             if node.main_loop_at > NEVER:
                 self._add_main_loop(at)  # only the main loop raises the commit index
-        if (status.last_log_index or 0) <= (status.commit_index or 0):
-            node.settled_at = at
         if own := self.own:
             own.add_status(status, at, self.thresholds)
         self.history.take_status(status, before, now)
