@@ -12,7 +12,7 @@ If the problem returns within this time, the alert has never stopped firing, and
 A longer time would absorb slower relapses, but would delay each resolved notification.
 """
 TICKET_WAIT: Final = 30.0
-"""For how long a ticket about the work of the members waits, because a page about the same fault may follow."""
+"""For how long a ticket about a member waits, because a page about the same fault may follow."""
 NEW_STEP: Final = 45.0
 """For how long another problem must outlast that of an open page, until it pages with its own first step.
 

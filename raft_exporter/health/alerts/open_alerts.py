@@ -9,9 +9,10 @@ from typing import Final, NamedTuple
 from raft_exporter.cluster.observation import Entries, Sight, Symptom
 from raft_exporter.health.alert_timers import HELD, NEW_STEP, SURELY_SCRAPED
 from raft_exporter.health.alerts.gravity import Gravity
-from raft_exporter.health.checks.leader import OF_PROBES
+from raft_exporter.health.checks.leader import LEADER_STALLED, OF_PROBES
 from raft_exporter.health.checks.members import NOT_APPLYING
-from raft_exporter.health.checks.node import NODE_ISOLATED
+from raft_exporter.health.checks.node import DISK_FULL, NODE_ISOLATED
+from raft_exporter.health.moment.faults import Kind
 from raft_exporter.health.moment.moment import ClusterMoment
 from raft_exporter.health.moment.writes import WORKING
 from raft_exporter.health.problems.consequences import explains
@@ -104,6 +105,8 @@ def _may_last(problem: PresentProblem, moment: ClusterMoment) -> bool:
         return _may_last_locally(problem, problem.local[0], moment)
     if problem.cause in OF_PROBES and moment.lacks_probes:
         return True
+    if problem.check is LEADER_STALLED and moment.leader == problem.peer and moment.is_unheard(problem.peer):
+        return True
     if any(_is_unseen(peer, problem, moment) for peer in problem.faulty):
         return any(peer in moment.witnesses.voters for peer in problem.faulty)
     is_hidden = problem.subject in _OF_CLUSTER or problem.subject in moment.faults
@@ -118,7 +121,14 @@ def _is_unseen(peer: str, problem: PresentProblem, moment: ClusterMoment) -> boo
     if problem.cause is NOT_APPLYING:  # only its own API shows that
         return peer not in witnesses.seen or peer in witnesses.showing(Symptom.API_LOST)
     lacks_log = all(view.entries is Entries.UNKNOWN for view in witnesses.views_of(peer).values())
-    return lacks_log and peer in problem.behind
+    match dict(problem.kinds).get(peer):
+        case Kind.CATCHING_UP | Kind.NO_ENTRIES:
+            return lacks_log
+        case Kind.STALLED:  # a TLS probe does not show a stall
+            return lacks_log and peer in witnesses.row and peer not in witnesses.seen
+        case Kind.FULL_DISK:
+            return peer in witnesses.row and DISK_FULL.name in witnesses.row[peer].seen.cannot_tell
+    return False
 
 
 def _may_last_locally(problem: PresentProblem, node: str, moment: ClusterMoment) -> bool:

@@ -62,7 +62,6 @@ CHECKS: Final = (
 """All health checks, the most important first. Problems are shown in this order."""
 
 BY_NAME: Final = {check.name: check for check in CHECKS}
-CHECK_OF_ALERT: Final = {check.alert: check.name for check in CHECKS}
 
 ABOUT_WRITES: Final = frozenset(check.name for check in CHECKS if check.affects_writes)
 """The names of the checks during which writes fail, or may fail."""

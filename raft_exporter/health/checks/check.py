@@ -269,11 +269,6 @@ class CheckMeaning(Struct, frozen=True, kw_only=True):
 
     A maintenance mutes the problems of such a check.
     """
-    counts_restarts: bool = False
-    """Whether the check reports a member that restarts too often.
-
-    Such a check notifies without waiting for ``cluster.restart_time``, the grace period for a restart.
-    """
     claims_no_majority: bool = False
     """Whether the problem claims that no majority of the voters works.
 

@@ -2,14 +2,12 @@
 
 from typing import Final
 
-from raft_exporter.health.moment.faults import Kind
 from raft_exporter.health.moment.moment import ClusterMoment
 from raft_exporter.health.past import Past, Topic
 from raft_exporter.health.problems import of_hosts, of_members, of_repetitions, of_writes
 from raft_exporter.health.problems.present import PresentProblem, with_mute
 
 _FINDERS: Final = of_writes.find, of_members.find, of_repetitions.find, of_hosts.find
-_BEHIND: Final = {Kind.CATCHING_UP, Kind.NO_ENTRIES}
 _START: Final = 60
 """Seconds that a new cluster gets to start."""
 
@@ -19,9 +17,7 @@ def problems_of(moment: ClusterMoment, past: Past) -> tuple[PresentProblem, ...]
     if not moment.witnesses.seen:
         return ()
     found = [
-        with_mute(_with_behind(each, moment), moment, past)
-        for find in _FINDERS
-        for each in find(moment, past)
+        with_mute(_with_kinds(each, moment), moment, past) for find in _FINDERS for each in find(moment, past)
     ]
     disabled = moment.witnesses.settings.disabled
     found = [
@@ -42,6 +38,8 @@ def _after(problem: PresentProblem, seconds: float) -> PresentProblem:
     return problem._replace(due_in=max(problem.due_in, seconds), active_in=max(problem.confirmed_in, seconds))
 
 
-def _with_behind(problem: PresentProblem, moment: ClusterMoment) -> PresentProblem:
-    behind = (peer for peer, fault in moment.faults.items() if fault.kind in _BEHIND)
-    return problem._replace(behind=tuple(peer for peer in behind if peer in problem.faulty))
+def _with_kinds(problem: PresentProblem, moment: ClusterMoment) -> PresentProblem:
+    faults = moment.faults
+    return problem._replace(
+        kinds=tuple((peer, faults[peer].kind) for peer in problem.faulty if peer in faults)
+    )

@@ -6,6 +6,7 @@ from typing import Final, NamedTuple
 from raft_exporter.cluster.observation import LocalFault
 from raft_exporter.health.alerts.gravity import Gravity
 from raft_exporter.health.checks.check import Cause, HealthCheck
+from raft_exporter.health.moment.faults import Kind
 from raft_exporter.health.moment.moment import ClusterMoment
 from raft_exporter.health.past import Past, Topic
 
@@ -38,8 +39,8 @@ class PresentProblem(NamedTuple):
     """Only if the members' faults do not explain the problem."""
     members: tuple[str, ...] = ()
     """The other members that its details name, such as those whose requests fail."""
-    behind: tuple[str, ...] = ()
-    """Those of its members that lack entries. Only their logs can show that the problem has ended."""
+    kinds: tuple[tuple[str, Kind], ...] = ()
+    """Each of its members with the kind of its fault, which says what can show that the fault has ended."""
     local: tuple[str, LocalFault] | None = None
     """For a fault that only single sidecars see: the node of one of them, and that fault."""
 

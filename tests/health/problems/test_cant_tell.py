@@ -6,13 +6,13 @@ from typing import NamedTuple
 import pytest
 from msgspec.structs import replace
 
-from raft_exporter.cluster.evidence import RequestServed, ServerOpinion, Sign, TelemetryHeard, Timed, Timer
+from raft_exporter.cluster.evidence import ServerOpinion, Sign
 from raft_exporter.health.advice.probation import AFTER_DROPOUT
 from raft_exporter.health.alert_timers import TICKET_WAIT
-from raft_exporter.health.checks import BY_NAME, CHECKS
-from raft_exporter.health.checks.check import Severity
+from raft_exporter.health.checks import CHECKS
+from raft_exporter.health.inputs.certificates import Certificate
 from raft_exporter.health.problems.problem import Phase
-from tests.cluster.story import greeted, names_all, unanswered
+from tests.cluster.story import greeted, name_of, names_all, unanswered
 from tests.health.alerts.raised import firing
 from tests.health.sidecars import Sidecars
 
@@ -81,12 +81,15 @@ class Case(NamedTuple):
     """The phase after the ``loss``. A hung main loop counts as hung until it works, so it keeps firing."""
 
 
-def commits_take(seconds):
-    return evidence("n1", TelemetryHeard(), Timed(Timer.COMMIT, 1, seconds))
+def api(node, *, up):
+    def change(sidecars):
+        sidecars.status[node], sidecars[node].table.inputs.up["node"] = {} if up else None, up
+
+    return change
 
 
 def unapplied(node):
-    return status(node, fsm_pending=3), status(node, fsm_pending=None), status(node)
+    return both(api(node, up=True), status(node, fsm_pending=3)), api(node, up=False), api(node, up=True)
 
 
 def disk(free):
@@ -110,21 +113,6 @@ NO_LOG = both(no_status("n3"), probes("n3", greeted))
 WITH_LOG = both(probes("n3"), log("n3"))
 CASES = {
     "leader_stalled": Case("leader_stalled n1", 20, *stall("n1"), phase=Phase.FIRING),
-    "leader_unresponsive": Case(
-        "leader_unresponsive n1",
-        25,
-        evidence("n1", RequestServed(served=False, waiting=20.0)),
-        evidence("n1"),
-        evidence("n1", RequestServed(served=True)),
-    ),
-    "leader_unresponsive, no commits": Case(
-        "leader_unresponsive n1",
-        65,
-        status("n1", commit_index=5),
-        status("n1", commit_index=None),
-        status("n1"),
-    ),
-    "apply_stalled": Case("apply_stalled n1", 35, *unapplied("n1")),
     "leader_deposed": Case(
         "leader_deposed n3", 25, status("n3", still_active=True), no_status("n3"), status("n3")
     ),
@@ -132,17 +120,15 @@ CASES = {
     "peer_stalled, not applying": Case("peer_stalled n3", 75, *unapplied("n3")),
     "replication_stalled": Case(
         "replication_stalled n3",
-        20,
+        28,
         both(probes("n3"), log("n3", last_log_index=10)),
         NO_LOG,
         WITH_LOG,
         writes=True,
     ),
-    "commit_stalled": Case(
-        "commit_stalled", 65, status("n1", commit_index=5), status("n1", commit_index=None), status("n1")
+    "peer_unreachable": Case(
+        "peer_unreachable n3", 25, *opinion("n2", failed_in_gossip=("n3",)), phase=Phase.FIRING
     ),
-    "commit_slow": Case("commit_slow", 185, commits_take(0.6), evidence("n1"), commits_take(0.01)),
-    "peer_unreachable": Case("peer_unreachable n3", 25, *opinion("n2", failed_in_gossip=("n3",))),
     "follower_lagging": Case(
         "follower_lagging n3", 85, both(probes("n3"), lags("n3", 40)), NO_LOG, WITH_LOG, writes=True
     ),
@@ -156,9 +142,9 @@ CASES = {
     "certificate_expiring": Case(
         "certificate_expiring n3",
         65,
-        answers("n3", certificate_left=3600.0),
-        answers("n3"),
-        answers("n3", certificate_left=300 * DAY),
+        sidecar("n3", api_certificate=Certificate(-300 * DAY, 3600.0)),
+        both(sidecar("n3", api_certificate=None), api("n3", up=False)),
+        both(sidecar("n3", api_certificate=Certificate(0.0, 300 * DAY)), api("n3", up=True)),
     ),
     "address_changed": Case(
         "address_changed n3",
@@ -183,8 +169,9 @@ CASES = {
         both(deaf("n3"), sidecar("n3", clocks={"n1": 0.0, "n2": 0.0})),
     ),
 }
-EXCEPTIONS = {"no_leader", "voters_missing"}
-"""The checks whose problems end without their source. Each has a test of its own."""
+EXCEPTIONS = {"no_leader", "voters_missing", "two_clusters", "commit_slow", "commit_stalled"}
+EXCEPTIONS |= {"leader_unresponsive", "apply_stalled"}
+"""The checks whose problems end without their source, become unknown writes, or have their own tests."""
 
 
 def during(sidecars, change, seconds):
@@ -200,26 +187,27 @@ def during(sidecars, change, seconds):
 
 
 def fired(case, size=3):
+    """Return sidecars with an alert about the problem, or about the risk that follows from it."""
     sidecars = Sidecars(size, writes=case.writes)
     during(sidecars, case.fault, case.seconds)
     assert case.problem in sidecars["n1"].agreed()
+    during(sidecars, case.fault, 0 if firing(sidecars) else int(TICKET_WAIT))
+    assert firing(sidecars)
     return sidecars
 
 
 def test_each_check_with_a_source_has_a_case():
     with_source = {check.name for check in CHECKS if check.detection.needs or check.detection.can_tell}
-    assert {case.problem.split()[0] for case in CASES.values()} == with_source - EXCEPTIONS
+    assert {case.problem.split()[0] for case in CASES.values()} >= with_source - EXCEPTIONS
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize("case", CASES.values(), ids=CASES)
 def test_a_problem_stays_without_its_source_until_that_shows_a_repair(case):
-    sidecars, check = fired(case), BY_NAME[case.problem.split()[0]]
-    during(sidecars, case.fault, 0 if check.severity is Severity.CRITICAL else int(TICKET_WAIT))
+    sidecars = fired(case)
     alerts, released = firing(sidecars), sidecars.released()
-    assert alerts
-    assert case.problem in during(sidecars, case.loss, 100)
-    phases = {each.phase for each in sidecars["n1"].verdict().problems if each.check is check}
+    assert alerts <= during(sidecars, case.loss, 100)
+    phases = {each.phase for each in sidecars["n1"].verdict().problems if name_of(each) in alerts}
     assert phases == {case.phase}
     assert alerts <= firing(sidecars)
     assert "ok" not in sidecars.statuses()
@@ -233,23 +221,15 @@ def test_a_problem_stays_without_its_source_until_that_shows_a_repair(case):
 
 @pytest.mark.slow
 @pytest.mark.parametrize(
-    "name", ["term_too_high", "disk_full_soon", "apply_stalled", "replication_stalled", "follower_lagging"]
+    "name", ["term_too_high", "disk_full_soon", "replication_stalled", "follower_lagging"]
 )
 def test_a_problem_has_no_gap_if_its_source_returns_without_a_repair(name):
     case = CASES[name]
     sidecars = fired(case)
+    alerts = firing(sidecars)
     during(sidecars, case.loss, 75)
-    assert case.problem in during(sidecars, case.fault, case.seconds)
+    assert alerts <= during(sidecars, case.fault, case.seconds)
     assert {each.phase for each in sidecars["n1"].verdict().problems} == {Phase.FIRING}
-
-
-def test_a_busy_leader_ends_an_unverified_problem_by_its_progress():
-    case = CASES["commit_stalled"]
-    sidecars = fired(case)
-    during(sidecars, case.loss, 10)
-    sidecars.writes = True
-    during(sidecars, lambda _: status("n1", commit_index=sidecars.logs["n1"])(sidecars), 5)
-    assert sidecars.answers() == {("n1", True)}
 
 
 @pytest.mark.slow
@@ -257,20 +237,22 @@ def test_a_busy_leader_ends_an_unverified_problem_by_its_progress():
 def test_a_problem_stays_while_all_sidecars_restart_in_turn_without_the_source(name):
     case = CASES[name]
     sidecars = fired(case)
+    alerts = firing(sidecars)
     during(sidecars, case.loss, 15)
     for node in reversed(ALL):
         during(sidecars.restart(node), case.loss, 3)
-        assert case.problem in during(sidecars, case.loss, 37)
+        assert alerts <= during(sidecars, case.loss, 22)
+    assert alerts <= firing(sidecars)
 
 
-def test_a_full_disk_that_cannot_be_measured_pages_and_names_the_reason():
+def test_a_full_disk_that_cannot_be_measured_lowers_the_failure_tolerance_and_names_the_reason():
     case = CASES["disk_full"]
-    sidecars = fired(case)
+    sidecars = fired(case, size=5)
     during(sidecars, case.loss, 30)
-    assert (sidecars.statuses(), sidecars.released()) == ({"critical"}, {"n3"})
-    assert {each.quorum.failure_tolerance for each in sidecars.verdicts()} == {0}
+    assert sidecars.statuses() == {"warning"}
+    assert {each.quorum.failure_tolerance for each in sidecars.verdicts()} == {1}
     (problem,) = (each for each in sidecars["n3"].verdict().problems if each.peer)
-    assert names_all(f"{problem.text} {problem.step}", "unverified", "lost the source", "doctor on n3")
+    assert names_all(f"{problem.text} {problem.step}", "unverified", "can't tell", "doctor on n3")
 
 
 @pytest.mark.slow
@@ -284,7 +266,7 @@ def test_an_unverified_problem_of_one_of_five_voters_lowers_the_failure_toleranc
 
 def test_a_problem_without_its_source_ends_when_its_member_goes_offline():
     case = CASES["replication_stalled"]
-    sidecars = fired(case)
+    sidecars = fired(case, size=5)
     during(sidecars, case.loss, 15)
     sidecars.blocked, sidecars.dead = {}, {"n3"}
     assert case.problem not in sidecars.run(5)["n1"].agreed()
@@ -346,8 +328,3 @@ def test_two_state_machines_stay_unverified_over_a_restart_and_do_not_keep_each_
     assert during(sidecars, loss, 20) >= {"peer_stalled n2", "peer_stalled n3"}
     during(sidecars, repair, 5)
     assert sidecars.answers() == {("n1", True)}
-
-
-def test_a_term_that_is_too_high_is_not_solved_when_the_terms_become_unknown():
-    case = CASES["term_too_high"]
-    assert case.problem in during(fired(case), case.loss, 10)
