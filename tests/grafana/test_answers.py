@@ -267,13 +267,13 @@ AT_RISK = (("quorum_at_risk", ""),)
     ("cluster", "expected"),
     [
         (Cluster("orders", checks=AT_RISK), ["raftquorumatrisk"]),
-        (Cluster("orders", checks=AT_RISK, reporting=("n1",)), ["raftquorumatrisk"]),
+        (Cluster("orders", checks=AT_RISK, reporting=("n1",), witness={"n1": 3}), ["raftquorumatrisk"]),
         (Cluster("orders", checks=(("quorum_lost", ""),), isolated=MEMBERS), ["raftquorumlost"]),
         (Cluster("orders", checks=(("quorum_lost", ""),), reporting=("n1",), isolated=("n1",)), [NO_LINK]),
         (Cluster("orders", more=(firing("RaftSplitBrain", "critical"),)), ["raftsplitbrain"]),
         (Cluster("orders", more=(firing("RaftNoLeader", "critical", 'check="no_leader"'),)), [NO_LINK]),
     ],
-    ids=["agreed", "less informed", "all alone", "one alone", "only Prometheus", "solved"],
+    ids=["all", "the last release", "all alone", "one alone", "only Prometheus", "solved"],
 )
 def test_problems_are_those_of_the_verdict(ask, cluster, expected):
     assert sections(ask.problems(cluster)) == expected
