@@ -22,6 +22,10 @@ def sent(sidecars, seconds):
     return {" ".join(key).strip() for key in found}
 
 
+def problem(story, check, peer=""):
+    return next(each for each in story.active if each.key == (check, peer))
+
+
 def lose_quorum(sidecars):
     sidecars.dead, sidecars.leader = {"n2", "n3"}, ""
 

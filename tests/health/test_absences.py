@@ -5,10 +5,9 @@ from msgspec.structs import replace
 
 from raft_exporter.cluster.evidence import Configuration, Outcome, ProbeResult, Suffrage
 from raft_exporter.health.inputs.sidecar_status import SidecarStatus
-from raft_exporter.health.problems.problem import Phase
 from raft_exporter.views.problems import problem_texts
 from tests.cluster.story import FIVE, N1, N2, N3, Story, examples, leading, probe, refused, unreachable
-from tests.health.restarts import PAGE, lose_quorum, sent, waiting
+from tests.health.restarts import PAGE, lose_quorum, problem, sent, waiting
 from tests.health.sidecars import Sidecars
 
 
@@ -38,9 +37,9 @@ def test_a_dead_voter_is_critical_at_once_and_notifies_after_the_restart_time():
     unfolded = replace(health, checks=tuple(replace(each, fold="") for each in health.checks))
     page, ticket = (each.text for each in problem_texts(unfolded))
     assert "n3 is down" in page
-    assert "may be a restart: pages in 10" in page
-    assert "may be a restart: ticket in 10" in ticket
-    assert (sent(sidecars, 9), sent(sidecars, 2)) == (set(), PAGE)
+    assert "may be a restart: pages in 9" in page
+    assert "may be a restart: ticket in 9" in ticket
+    assert (sent(sidecars, 8), sent(sidecars, 2)) == (set(), PAGE)
 
 
 @pytest.mark.parametrize("store", [True, False], ids=["store", "no store"])
@@ -48,11 +47,10 @@ def test_a_reboot_is_silent_although_the_sidecar_returns_before_its_server(store
     sidecars = waiting()
     sidecars.dead, sidecars.stopped = {"n3"}, {"n3"}
     found = sent(sidecars, 18)
-    assert sidecars["n1"].health.absences.waiting(sidecars.now).keys() == {"n3"}
+    assert problem(sidecars["n1"], "peer_offline", "n3").waits_for > 0
     found |= sent(sidecars.restart("n3", store=store), 17)
     sidecars.dead = set()
     assert found | sent(sidecars, 26) == set()
-    assert not any(story.health.absences.report(sidecars.now) for story in sidecars.stories.values())
 
 
 @pytest.mark.parametrize("size", [3, 5])
@@ -86,7 +84,7 @@ def test_an_absence_of_unknown_age_gets_no_wait():
     sidecars = waiting(300.0)
     sidecars.dead = {"n3"}
     for node in sidecars.run(20).stories:
-        sidecars.restart(node, store=True)
+        sidecars.restart(node)
     assert sent(sidecars, 18) == PAGE
 
 
@@ -101,17 +99,17 @@ def fill_disk(sidecars):
 
 
 @examples(
-    "fault, seconds, problem",
+    "fault, seconds, check",
     {
         "a lost quorum": (lose_quorum, 4, "quorum_lost"),
         "a hung follower": (lambda sidecars: sidecars.frozen.add("n3"), 20, "quorum_at_risk"),
         "a crash on a full disk": (fill_disk, 18, "quorum_at_risk"),
     },
 )
-def test_a_restart_does_not_explain(fault, seconds, problem):
+def test_a_restart_does_not_explain(fault, seconds, check):
     sidecars = waiting(300.0)
     fault(sidecars)
-    assert problem in sent(sidecars, seconds)
+    assert check in sent(sidecars, seconds)
 
 
 def test_a_page_stays_while_its_hung_member_restarts():
@@ -119,7 +117,7 @@ def test_a_page_stays_while_its_hung_member_restarts():
     sidecars.frozen = {"n3"}
     sidecars.run(20).frozen, sidecars.dead = set(), {"n3"}
     for story in sidecars.run(12).stories.values():
-        assert story.health.ledger.open["quorum_at_risk", ""].notifies
+        assert ("quorum_at_risk", "") in story.series
 
 
 def test_a_member_that_is_cut_off_waits_too():
@@ -152,25 +150,13 @@ def test_a_restart_in_time_is_silent_beside_a_voter_that_has_its_ticket(is_remov
 
 
 @pytest.mark.slow
-def test_a_voter_that_leaves_beside_a_dead_one_has_the_restart_time_to_be_replaced():
+def test_a_voter_that_leaves_beside_a_dead_one_has_a_minute_to_be_replaced():
     sidecars = waiting(25.0, size=5)
     sidecars.dead, sidecars.stopped = {"n5"}, {"n5"}
     members(sidecars.run(27), N1, N2, N3, FIVE[4])
     sidecars.dead = sidecars.stopped = {"n4", "n5"}
-    assert sent(sidecars, 22) == {"peer_offline n5"}
+    assert sent(sidecars, 52) == {"peer_offline n5"}
     assert "quorum_at_risk" in sent(sidecars, 5)
-
-
-@pytest.mark.slow
-def test_the_page_beside_a_dead_voter_also_waits_while_it_is_unverified():
-    sidecars = waiting(25.0, size=5)
-    sidecars.dead, sidecars.stopped = {"n5"}, {"n5"}
-    sidecars.run(27).dead = {"n4", "n5"}
-    page = sidecars.run(17)["n1"].health.ledger.open["quorum_at_risk", ""]
-    sidecars.dead = {"n5"}
-    health = sidecars.run(5)["n1"].health
-    assert "n4" not in health.findings.absent
-    assert health.absences.wait_of(replace(page, phase=Phase.UNVERIFIED), sidecars.now) > 0
 
 
 def test_the_page_does_not_wait_for_a_voter_whose_return_would_raise_the_quorum():
@@ -185,9 +171,10 @@ def test_the_page_does_not_wait_for_a_voter_whose_return_would_raise_the_quorum(
 def test_a_voter_that_leaves_is_away_until_it_votes_again():
     sidecars = waiting(90.0).run(15)
     members(sidecars, N1, N2)
-    assert sent(sidecars, 70) == set()
+    assert sent(sidecars, 70) == {"voters_missing"}
     members(sidecars, N1, N2, replace(N3, suffrage=Suffrage.NONVOTER))
-    assert sent(sidecars, 15) == set()
+    assert sent(sidecars, 15) == {"voters_missing"}
+    assert not any(story.series for story in sidecars.stories.values())
     assert "quorum_at_risk" in sent(sidecars, 10)
 
 
@@ -198,7 +185,7 @@ def test_a_new_member_has_the_restart_time_to_start():
     story.run(
         50.0, Configuration((N1, N2, N3)), leading(), probe("n1"), probe("n2"), refused("n3"), every=1.0
     )
-    assert story.health.absences.waiting(story.now) == {"n3": 71.0}
+    assert problem(story, "peer_offline", "n3").waits_for == 71.0
 
 
 def crash_loop(story, victims, *, up_for, planned=False):
@@ -251,18 +238,6 @@ def test_a_hung_voter_gets_no_restart_time_by_its_removal():
     assert "quorum_at_risk" in sent(sidecars, 12)
 
 
-def test_the_sidecar_of_a_host_that_returns_late_gets_its_own_minute():
-    sidecars = waiting(10.0)
-    sidecars.dead, sidecars.stopped = {"n3"}, {"n3"}
-    absences = sidecars.run(20)["n1"].health.absences
-    assert not absences.returned
-    sidecars.dead = set()
-    sidecars.run(10)
-    assert absences.returned == {"n3"}
-    sidecars.run(20)
-    assert not absences.returned
-
-
 @pytest.mark.slow
 def test_filling_a_seat_beside_a_dead_voter_does_not_page():
     sidecars = waiting(40.0, size=5)
@@ -291,15 +266,7 @@ def test_leader_churn_names_the_servers_that_went_offline(fault, seconds):
         sidecars.leader = successor
         getattr(sidecars.run(seconds), fault).clear()
         sidecars.run(8)
-    ticket = sidecars["n3"].health.ledger.open["leader_unstable", ""]
+    ticket = problem(sidecars["n3"], "leader_unstable")
     assert ticket.notifies
     assert ticket.title == "The leader keeps changing, and servers keep going offline."
     assert all(words in ticket.step for words in ("doctor on n1", "n2", "overload", "Planned restarts"))
-
-
-def test_the_reported_absence_of_a_server_that_is_no_member_gets_no_clock():
-    sidecars, stranger = waiting(), (ReportedAbsence("n9", 5.0, 0.0),)
-    sidecars.rewrite = lambda report: replace(
-        report, assessment=replace(report.assessment, absences=stranger)
-    )
-    assert sidecars.run(2)["n1"].health.absences.waiting(sidecars.now) == {}

@@ -6,7 +6,7 @@ from msgspec.structs import replace
 from raft_exporter.cluster.evidence import StatusLost
 from raft_exporter.health.inputs.introduction import PresumedMember
 from tests.cluster.story import unreachable
-from tests.health.restarts import PAGE, alerts, lose_quorum, new_pod, sent, waiting
+from tests.health.restarts import PAGE, alerts, lose_quorum, new_pod, problem, sent, waiting
 
 RESTART_TIME = 30.0
 
@@ -101,7 +101,7 @@ def test_new_sidecars_beside_a_working_cluster_have_seen_no_outage():
     sidecars.dead = {"n3"}
     set_status(sidecars, ["n3"], node_failure="refused")
     for node in sidecars.run(5).stories:
-        sidecars.restart(node, store=True)
+        sidecars.restart(node)
     sidecars.deaf = {("n3", "n1"), ("n3", "n2")}
     sidecars.run(2).deaf = set()
     assert sent(sidecars, 18) == PAGE
@@ -114,7 +114,7 @@ def test_a_voter_that_had_notified_before_the_outage_gets_no_new_time(fault, sec
     assert "quorum_at_risk" in sent(sidecars, seconds)
     lose_quorum(sidecars)
     repair_n2(sidecars.run(15)).run(20)
-    assert sidecars["n1"].health.ledger.open["quorum_at_risk", ""].notifies
+    assert ("quorum_at_risk", "") in sidecars["n1"].series
 
 
 def test_a_voter_that_has_notified_and_returned_gets_new_time_after_a_later_outage():
@@ -123,8 +123,7 @@ def test_a_voter_that_has_notified_and_returned_gets_new_time_after_a_later_outa
     assert sent(sidecars, 20) >= PAGE
     sidecars.dead = set()
     lose_quorum(sidecars.run(25))
-    problems = repair_n2(sidecars.run(15)).run(5)["n1"].health.ledger.open
-    assert problems["peer_offline", "n3"].waits_for > 0
+    assert problem(repair_n2(sidecars.run(15)).run(5)["n1"], "peer_offline", "n3").waits_for > 0
 
 
 def test_a_muted_outage_gives_no_new_time():
@@ -137,8 +136,7 @@ def test_a_muted_outage_gives_no_new_time():
 def test_a_sidecar_that_is_cut_off_delays_neither_the_page_nor_its_own_ticket():
     sidecars = waiting(RESTART_TIME)
     sidecars.block("n3", unreachable, reports=True)
-    assert sent(sidecars, 32) >= PAGE
-    assert "node_isolated n3" in sent(sidecars, 8)
+    assert sent(sidecars, 35) == {*PAGE, "node_isolated n3"}
 
 
 def test_a_sidecar_that_was_cut_off_gives_a_dead_voter_no_new_time():
@@ -147,7 +145,7 @@ def test_a_sidecar_that_was_cut_off_gives_a_dead_voter_no_new_time():
     sidecars.run(2).block("n4", unreachable, reports=True)
     sidecars.run(20).blocked, sidecars.deaf = {}, set()
     assert "peer_offline n5" in sent(sidecars, 10)
-    assert "n5" not in sidecars["n4"].health.absences.waiting(sidecars.now)
+    assert problem(sidecars["n4"], "peer_offline", "n5").waits_for == 0
 
 
 def test_the_ticket_of_the_last_sealed_pod_waits_when_the_others_find_it_after_a_long_outage():

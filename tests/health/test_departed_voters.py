@@ -29,6 +29,7 @@ def reboot(sidecars, node):
     new.now, new.table = sidecars.now, ClusterState(POLICY, (), sidecars.now)
     new.table.roster.restore(old.table.roster.remember(), sidecars.now)
     new.table.restore(old.table.remember(old.now), sidecars.now - old.now, sidecars.now)
+    new.table.observations.merge("", old.health.excerpt(old.table, old.now, is_whole=True), old.now)
     sidecars.stories[node], sidecars.status[node] = new, WITHOUT_LOG
 
 

@@ -76,9 +76,8 @@ def test_sidecars_that_are_newer_than_the_removal_do_not_say_ok_and_take_over_th
     for node in four[1:]:
         sidecars.stories[node.id] = Story(*four, node=node, now=sidecars.now)
     verdict = sidecars.run(5)["n4"].verdict()
-    assert (verdict.status, verdict.unknown[:30]) == ("unknown", "n5 was removed after a failure")
+    assert (verdict.status, sidecars["n4"].names()) == ("warning", {"peer_offline n5"})
     assert voters_and_tolerance(sidecars.view("n4").quorum)[0] == "4 of 4 voters online, 5 expected, quorum 3"
-    assert not sidecars["n4"].health.findings.pending
     sidecars.stories["n1"] = Story(*four, now=sidecars.run(12).now)
     (problem,) = sidecars.run(65)["n4"].verdict().problems
     assert problem.text.startswith("There are 4 voters. The usual number is 5. Removed after a failure: n5.")
@@ -112,9 +111,7 @@ def test_two_voters_leave_and_only_one_returns_without_a_vote():
     run(story, 20, [1, 2, 3], ())
     story.take(Configuration((SERVERS[0], replace(SERVERS[1], suffrage=Suffrage.NONVOTER))))
     story.run(90, leading(), probe("n2"), every=1.0)
-    assert (
-        story.health.findings.firing["quorum_at_risk", ""].specific_summary == "n2 and n3 left the cluster."
-    )
+    assert story.summaries()[0].startswith("n2 is not voting. n3 left the cluster.")
 
 
 def labels_with(sidecars, seconds, *numbers):
@@ -127,7 +124,8 @@ def labels_with(sidecars, seconds, *numbers):
     sidecars.evidence = {node: [Configuration(servers)] for node in sidecars.stories}
     sidecars.stopped = sidecars.stories.keys() - running
     sidecars.run(seconds)
-    return {node: sidecars[node].series["quorum_at_risk", ""].problem.missing_ids for node in running}
+    pages = ((node, labels) for node in running for labels in sidecars[node].health.series)
+    return {node: missing for node, (check, _, missing, _) in pages if check == "quorum_at_risk"}
 
 
 @pytest.mark.parametrize("size", [3, 5])
@@ -146,3 +144,17 @@ def test_the_ticket_about_missing_voters_has_the_present_number_until_it_ends():
     assert run(story, 70, [1], ())["voters_missing", ""].text.startswith("There is 1 voter. The usual number")
     story.take(Configuration((SERVERS[0], *SERVERS[3:5])))
     assert story.verdict().problems[-1].text.startswith("There are 3 voters.")
+
+
+@pytest.mark.slow
+def test_a_voter_that_returns_with_a_new_id_and_needs_minutes_to_catch_up_sends_no_new_page():
+    story, new = with_dead_voter(3), replace(SERVERS[2], id="new")
+    run(story, 30, [1, 2, 3], [3])
+    labels, logs = list(story.health.series), {"last_log_index": 500}
+    working = leading(commit_index=500, **logs), probe("n1", **logs), probe("n2", **logs)
+    story.run(story.now + 5, Configuration(tuple(SERVERS[:2])), *working, every=1.0)
+    story.take(Configuration((*SERVERS[:2], new)))
+    story.run(story.now + 1, *working)
+    story.run(story.now + 150, *working, probe("new"), every=1.0)
+    assert list(story.health.series) == labels == [("quorum_at_risk", "", ("n3",), False)]
+    assert story.series["quorum_at_risk", ""].problem.title.endswith("new is back, but has not caught up.")

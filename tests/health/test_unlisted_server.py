@@ -4,6 +4,7 @@ from raft_exporter.cluster.evidence import Configuration, Server
 from raft_exporter.health.advice.recovery import Remedy
 from raft_exporter.views.recovery import advice
 from tests.cluster.story import N1, N2, N3, examples, names_all
+from tests.health.restarts import problem
 from tests.health.sidecars import Sidecars
 
 WRONG = Configuration((Server("typo", N1.address),))
@@ -31,7 +32,7 @@ def test_each_sidecar_names_the_server_and_does_not_count_it():
 
 def test_the_only_remaining_server_promises_no_quorum_after_one_return():
     text = page(recovered("n2", "n3", hosts_are_off=True), "n1")
-    assert ("n1 is not in its own Raft configuration" in text, "must return" in text) == (True, False)
+    assert names_all(text, "n1 is not in its own Raft configuration", "2 of them must return")
 
 
 def test_the_plan_does_not_count_it_among_the_running_voters():
@@ -68,4 +69,4 @@ def test_it_counts_again_when_a_leader_has_corrected_its_configuration():
 def test_a_server_that_keeps_the_configuration_under_a_leader_is_not_called_removed(servers, title):
     sidecars = Sidecars()
     sidecars.leader, sidecars.evidence["n1"] = "n2", [Configuration(servers)]
-    assert sidecars.run(62)["n1"].health.ledger.open["node_removed", "n1"].title == title
+    assert problem(sidecars.run(63)["n1"], "node_removed", "n1").title == title

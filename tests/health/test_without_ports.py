@@ -5,6 +5,7 @@ from msgspec.structs import replace
 
 from raft_exporter.cluster.evidence import Configuration
 from raft_exporter.cluster.states import State
+from raft_exporter.health.moment.faults import STOPPED
 from tests.cluster.story import Story, examples, names_all
 from tests.health.message_bus import NAMED, OnABus
 
@@ -67,7 +68,7 @@ def test_the_last_sidecar_leaves_the_decision_to_prometheus():
     cluster.leader = ""
     (verdict,) = cluster.run(15).verdicts()
     assert verdict.alone
-    assert [each.check.name for each in verdict.suspected] == ["no_leader"]
+    assert verdict.suspected.check.name == "no_leader"
 
 
 def test_a_frozen_follower_hangs_and_is_not_gone():
@@ -76,7 +77,7 @@ def test_a_frozen_follower_hangs_and_is_not_gone():
     assert cluster.run(5).results("n2") == {("stalled", "process_silent")}
     assert cluster.run(25).results("n2") == {("offline", "process_silent")}
     assert cluster.pages() == {"One more failure stops writes. n2 is hung."}
-    assert not any(verdict.vote.is_down("n2") for verdict in cluster.verdicts())
+    assert not any(verdict.moment.faults["n2"].kind in STOPPED for verdict in cluster.verdicts())
     cluster.frozen.clear()
     assert cluster.run(10).results("n2") == {ONLINE}
 
@@ -108,7 +109,7 @@ def test_a_member_stays_online_if_only_its_monitoring_stops(node, part):
     assert cluster.run(30).results(node) == {ONLINE}
     for story in cluster.stories.values():
         assert not any(member.transitions[State.OFFLINE] for member in story.table.members.values())
-    assert not any(verdict.vote.is_down(node) for verdict in cluster.verdicts())
+    assert not any(verdict.moment.faults for verdict in cluster.verdicts())
 
 
 def test_a_follower_is_unknown_without_its_own_sidecar_and_the_leaders():

@@ -198,7 +198,7 @@ PEER_FLAPPING: Final = HealthCheck(
     solved="{member} kept going offline.",
     step=_WHY_OFFLINE,
     subject=Subject.MEMBER,
-    meaning=CheckMeaning(lowers_tolerance=True, caused_by_restart=True, counts_restarts=True),
+    meaning=CheckMeaning(lowers_tolerance=True, caused_by_restart=True),
 )
 
 
@@ -214,7 +214,6 @@ PEER_UNREACHABLE: Final = HealthCheck(
     "the way to {member}.",
     subject=Subject.MEMBER,
     show_pending=True,
-    detection=CheckDetection(),
     meaning=CheckMeaning(lowers_tolerance=True, caused_by_restart=True),
 )
 
@@ -271,7 +270,7 @@ FOLLOWER_LAGGING: Final = HealthCheck(
     causes=(*causes.CATCHING_UP, causes.MOVED),
     detection=CheckDetection(
         needs=(LOGS,),
-        can_tell=LOGS.is_met,
+        can_tell=lambda inputs: LOGS.is_met(inputs) and not inputs.trends.followers.is_inconclusive,
         of_leader=True,
         warm_up=65.0,
     ),

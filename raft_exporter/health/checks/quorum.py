@@ -25,6 +25,7 @@ from raft_exporter.health.checks.check import (
     after,
     seconds,
 )
+from raft_exporter.health.checks.needs import has_status
 from raft_exporter.health.write_sentences import WriteEffect
 
 
@@ -191,7 +192,7 @@ TWO_CLUSTERS: Final = HealthCheck(
     condition=_two_clusters,
     subject=Subject.MEMBER,
     causes=(_BOOTSTRAPPED, _RECOVERED, _OTHER_DATA),
-    detection=CheckDetection(warm_up=20.0),
+    detection=CheckDetection(can_tell=has_status, warm_up=20.0),
     meaning=CheckMeaning(about_data=True),
     delivery=CheckDelivery(omits_writes_sentence=True, is_shared=True),
 )

@@ -77,6 +77,11 @@ class SlowFollowers:
         """Return whether a member was behind for 75 of the last 150 s."""
         return sum(lag.is_unexplained for lag in self._within(peer, _WINDOW)) >= _TOO_LONG
 
+    @property
+    def is_inconclusive(self) -> bool:
+        """Whether a recent lag has another explanation, such as slow writes. That can hide a slow member."""
+        return any(not lag.is_unexplained for peer in self._lags for lag in self._within(peer, _LATELY))
+
     def recent_lag(self, peer: str) -> float | None:
         """Return a member's largest lag of the last 20 s, in seconds. None if it was not seen to lag."""
         return max((lag.behind for lag in self._within(peer, _LATELY)), default=None)

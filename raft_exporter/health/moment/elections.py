@@ -18,15 +18,26 @@ def failed_links(witnesses: Witnesses, sights: Mapping[str, Sight]) -> LinkDiagn
         if view.refuses_probes and target in running
     }
     failed = {link for link in failing if link.source in running}
-    # The sidecar of a stopped server still shows at which end of a link the fault is.
-    witnessed = {link.target for link in failing - failed}
+    # The sidecar of a stopped server still shows at which end of a link the fault is, if any link works there.
+    witnessed = {
+        target
+        for source, target in failing - failed
+        if any((source, peer) not in failing for peer in running)
+    }
     return diagnosis_of(running, failed, witnessed) if failed else LinkDiagnosis(running)
 
 
 def unusable_links(links: LinkDiagnosis, witnesses: Witnesses) -> set[DirectedLink]:
-    """Return the failed links, and their opposite directions if no sidecar observes those."""
-    unobserved = (DirectedLink(target, source) for source, target in links.failed)
-    return {*links.failed, *(link for link in unobserved if link.source not in witnesses.seen)}
+    """Return the failed links, and their opposite directions unless something shows that those work.
+
+    That is the sidecar at the other end, or the heartbeats of a leader there.
+    """
+    unobserved = (
+        DirectedLink(target, source)
+        for source, target in links.failed
+        if target not in witnesses.seen and witnesses.seen[source].leader != target
+    )
+    return {*links.failed, *unobserved}
 
 
 def can_elect(voters: Collection[str], out: Set[str], broken: Set[DirectedLink] = frozenset()) -> bool:

@@ -44,6 +44,8 @@ class MemberFault(NamedTuple):
     kind: Kind
     cause: str = ""
     has_failed_link: bool = False
+    is_stalled: bool = False
+    """Its main loop is silent, perhaps only because it restores a snapshot."""
 
     @property
     def is_behind_link(self) -> bool:
@@ -53,7 +55,7 @@ class MemberFault(NamedTuple):
     @property
     def is_lost(self) -> bool:
         """Whether the member confirms no writes. If its links work, it may soon find the leader."""
-        return self.kind in _LOST or (self.kind is Kind.CUT_OFF and self.has_failed_link)
+        return self.kind in _LOST or self.is_stalled or (self.kind is Kind.CUT_OFF and self.has_failed_link)
 
 
 _OF_SIGHT: Final = {
@@ -112,7 +114,7 @@ def fault_of(
         return MemberFault(Kind.CANNOT_CONNECT, has_failed_link=True) if cannot_connect else None
     agreeing = {node: view.cause for node, view in views.items() if view.sight is sight and view.cause}
     cause = agreeing.get(peer) or most_common(agreeing.values(), "")
-    return MemberFault(kind, cause, any(peer in link for link in links.failed))
+    return MemberFault(kind, cause, any(peer in link for link in links.failed), sight is Sight.STALLED)
 
 
 def _kind(peer: str, sight: Sight, leader: str | None, witnesses: Witnesses) -> Kind | None:
@@ -120,7 +122,8 @@ def _kind(peer: str, sight: Sight, leader: str | None, witnesses: Witnesses) -> 
     entries = most_common((each.entries for each in views if each.entries is not Entries.UNKNOWN), None)
     is_behind = entries in {Entries.CATCHING_UP, Entries.NOT_GROWING}
     # The restore of a snapshot looks like a hung main loop.
-    is_restoring = sight is Sight.STALLED and entries is Entries.CATCHING_UP and peer != leader
+    has_returned = any(each.entries is Entries.CATCHING_UP for each in views)
+    is_restoring = sight is Sight.STALLED and has_returned and peer != leader
     candidates = (
         (Kind.CATCHING_UP, is_restoring),
         (_OF_SIGHT.get(sight), sight in _OF_SIGHT),
@@ -140,7 +143,14 @@ def crashes_of(views: Iterable[SeenMember]) -> Crashes:
 
 
 def _is_cut_off(peer: str, witnesses: Witnesses) -> bool:
-    """The member's own sidecar decides. Without its answer, the leader's view counts."""
+    """Return whether a member does not follow the leader.
+
+    Its own sidecar decides. Without that answer, the leader's view counts. And what a silent sidecar last saw
+    still holds, until the member stores new entries.
+    """
     if peer in witnesses.seen and witnesses.seen[peer].leader is not None:
         return (peer, Symptom.NOT_FOLLOWING) in witnesses.seen[peer].signs
-    return (peer, Symptom.NOT_FOLLOWING) in witnesses.signs
+    entries = {view.entries for view in witnesses.views_of(peer).values()} - {Entries.UNKNOWN}
+    stores_entries = entries == {Entries.KEEPS_UP} and bool(witnesses.showing(Symptom.COMMITS))
+    was_cut_off = witnesses.last_showed(peer, Symptom.NOT_FOLLOWING) and not stores_entries
+    return was_cut_off or (peer, Symptom.NOT_FOLLOWING) in witnesses.signs

@@ -1,7 +1,7 @@
 """Chooses the observations that count in one second, and answers simple questions about them."""
 
 from collections import Counter
-from collections.abc import Hashable, Iterable
+from collections.abc import Hashable, Iterable, Mapping
 from functools import cached_property
 
 from raft_exporter.cluster.evidence import Sign
@@ -31,9 +31,9 @@ class Witnesses:
         )
         self.seen: dict[str, SidecarObservation] = max(groups, key=_knowledge, default={})
         """The observation of each sidecar in the group, by the id of its node."""
-        self.members = max(self.seen.items(), key=_currency, default=("", SidecarObservation()))[1].members
-        """The members, as the sidecar with the newest Raft configuration sees them."""
-        self.voters = tuple(peer for peer, view in self.members.items() if view.seat is Position.VOTER)
+        self.members = _members(self.seen)
+        """The members, as the sidecar with the most credible Raft configuration sees them."""
+        self.voters = _voters(self.members)
 
     @cached_property
     def signs(self) -> frozenset[SignAt]:
@@ -51,6 +51,12 @@ class Witnesses:
             any(settings.has_seal for settings in each),
             frozenset.intersection(*(settings.disabled for settings in each)),
         )
+
+    @cached_property
+    def out_of_service(self) -> frozenset[str]:
+        """The members that an operator has taken out of service, even if they still work."""
+        views = (item for seen in self.seen.values() for item in seen.members.items())
+        return frozenset(peer for peer, view in views if view.is_out_of_service)
 
     def views_of(self, peer: str) -> dict[str, SeenMember]:
         """Return how each sidecar sees a member, by the id of the sidecar's node."""
@@ -74,6 +80,25 @@ def _knowledge(group: dict[str, SidecarObservation]) -> tuple[int, bool]:
     return len(group), any(seen.leader for seen in group.values())
 
 
-def _currency(item: tuple[str, SidecarObservation]) -> tuple[bool, bool, int, bool]:
-    node, seen = item
-    return bool(seen.members), bool(seen.leader), seen.term, seen.leader == node
+def _voters(members: Mapping[str, SeenMember]) -> tuple[str, ...]:
+    return tuple(peer for peer, view in members.items() if view.seat is Position.VOTER)
+
+
+def _members(group: Mapping[str, SidecarObservation]) -> Mapping[str, SeenMember]:
+    """Return the members with the voters that most servers with a leader have, or else the newest ones.
+
+    So one sidecar with a wrong list decides nothing. A server without a leader may have missed a change.
+    """
+    voters = {node: frozenset(_voters(seen.members)) for node, seen in group.items() if seen.leader}
+    agreeing = Counter(voters.values())
+
+    def credibility(node: str) -> tuple[bool, int, int, bool]:
+        seen = group[node]
+        return (
+            bool(seen.members),
+            agreeing[voters[node]] if seen.leader else 0,
+            seen.term,
+            seen.leader == node,
+        )
+
+    return group[max(group, key=credibility)].members if group else {}

@@ -26,6 +26,7 @@ _BY_REASON: Final = {
     Reason.ISOLATED: Sight.UNREACHABLE,
     Reason.SILENT_FOR_ALL: Sight.GONE,
     Reason.PROCESS_SILENT: Sight.FROZEN,
+    Reason.INSTALLING_SNAPSHOT: Sight.STALLED,
 }
 """The reasons that say more than their state."""
 
@@ -55,6 +56,7 @@ def member_views(inputs: CheckInput) -> frozendict[str, SeenMember]:
             crashes=_crashes(inputs, member),
             has_sidecar=member.has_sidecar or member is state.own,
             abandoned=member.abandoned,
+            is_out_of_service=peer in state.overrides and state.overrides[peer].state != State.ONLINE,
         )
     return frozendict(views)
 
@@ -62,7 +64,7 @@ def member_views(inputs: CheckInput) -> frozendict[str, SeenMember]:
 def _sight(inputs: CheckInput, member: Member) -> Sight:
     detected, evidence = member.detected, inputs.voter_input
     sight = _BY_REASON.get(detected.reason) or _BY_STATE[detected.state]
-    if member.server.id in evidence.sealed:
+    if member.server.id in evidence.sealed | evidence.unlisted:
         return Sight.DOWN
     # A firewall can stop the probes, and spare the connections that Raft already has.
     if sight not in {Sight.WELL, Sight.RECOVERING} and (
@@ -70,14 +72,18 @@ def _sight(inputs: CheckInput, member: Member) -> Sight:
         or participation.sends_entries(evidence, member)
         or participation.is_still_followed(evidence, member)
         or participation.may_be_blocked_here(evidence, member)
+        or participation.is_behind_own_firewall(evidence, member)
+        or member in participation.needed_for_commits(inputs.state, inputs.now)
     ):
         return Sight.WELL
-    return sight
+    # Without a port to probe, nothing shows whether the host is gone too.
+    return Sight.DOWN if sight is Sight.GONE and member.evidence.portless else sight
 
 
 def _entries(inputs: CheckInput, member: Member) -> Entries:
     log, peer = inputs.trends.log, member.server.id
-    if log.is_catching_up(peer):
+    is_restoring = peer in log.returning and member.detected.reason is Reason.MAIN_LOOP_SILENT
+    if is_restoring or log.is_catching_up(peer):
         return Entries.CATCHING_UP
     if (behind := log.behind.get(peer)) is None:
         return Entries.UNKNOWN

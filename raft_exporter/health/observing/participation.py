@@ -1,15 +1,17 @@
 """Evidence that a member takes part in the cluster, although it seems to have failed.
 
 Refused probes, silence or a full disk only suggest a failure. For example, a firewall can reject the
-sidecar's probes while the member keeps storing entries. ``member_views.py`` uses these functions so that such a
-voter does not count as lost.
+sidecar's probes while the member keeps storing entries. ``member_views.py`` uses these functions so that such
+a voter does not count as lost.
 """
 
 from typing import Final
 
 from raft_exporter.cluster.evidence import Suffrage
 from raft_exporter.cluster.member import Member
+from raft_exporter.cluster.quorum import majority
 from raft_exporter.cluster.reports import ReportedContact
+from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import Reason, State
 from raft_exporter.health.history.log_lag import CAUGHT_UP, LogHistory
 from raft_exporter.health.observing.voter_input import VoterInput
@@ -50,6 +52,19 @@ def is_still_followed(voter_input: VoterInput, member: Member) -> bool:
     if own is None or own is member or unconnected is None or voter_input.leader.id != member.server.id:
         return False
     return own.log_grew_after > voter_input.now - unconnected + limits.no_leader_after
+
+
+def needed_for_commits(state: ClusterState, now: float) -> list[Member]:
+    """Return the voters that seem to have failed, but without which the latest commits were impossible.
+
+    Nothing shows which of them work, so these are the ones that have failed last. One commit can be from
+    before the failure, so the proof needs two.
+    """
+    voters, node = state.members.voters, state.node
+    offline = (voter for voter in voters if voter.detected.state is State.OFFLINE)
+    needed = sorted(offline, key=lambda voter: voter.detected.since)[len(voters) - majority(len(voters)) :]
+    committed_at = min(node.previous_commit_at, node.applied_at)
+    return [voter for voter in needed if committed_at > max(voter.detected.since, now - _RECENT)]
 
 
 def any_log_changed(voter_input: VoterInput, since: float) -> bool:
@@ -104,6 +119,18 @@ def may_be_blocked_here(voter_input: VoterInput, member: Member) -> bool:
         return False
     failed_together = abs(to_leader - to_member) < limits.suspect_after
     return failed_together and leader.detected.state in {State.ONLINE, State.RECOVERING}
+
+
+def is_behind_own_firewall(voter_input: VoterInput, member: Member) -> bool:
+    """Return whether this node answers its API, and a new rule drops even its own sidecar's Raft probes.
+
+    A probe that does not connect says nothing about the main loop. A closed port would refuse it.
+    """
+    evidence = member.evidence
+    if member is not voter_input.own or not voter_input.node_up or not evidence.asks_main_loop:
+        return False
+    is_unconnected = member.unconnected_for(voter_input.thresholds, voter_input.now) is not None
+    return is_unconnected and not evidence.refusals and not member.never_connected
 
 
 def _are_members_confirmed(voter_input: VoterInput) -> bool:

@@ -35,10 +35,6 @@ class VoterInput(Struct, frozen=True, kw_only=True):
 
     own_id: str | None
     node_up: bool
-    node_leader: str
-    """The last leader that a source of this node has named."""
-    leader_since: float
-    """When this node last got another leader, or lost its leader."""
     autopilot: Mapping[str, bool]
     """By server id, whether the node's autopilot reaches that server and regards it as healthy."""
     requests_fail: bool
@@ -68,8 +64,6 @@ class VoterInput(Struct, frozen=True, kw_only=True):
             emptied=frozenset(_own_ids(state) if state.has_lost_data(now) else ()),
             own_id=state.node.id,
             node_up=state.node_up(now),
-            node_leader=state.node.leader_id,
-            leader_since=state.node.leader_since,
             autopilot=dict(opinion.autopilot) | dict.fromkeys(opinion.unreached, False),
             requests_fail=opinion.requests_fail,
             leader=leader,

@@ -18,7 +18,7 @@ from raft_exporter.health.moment.faults import Kind
 from raft_exporter.health.moment.link_diagnosis import DirectedLink
 from raft_exporter.health.moment.moment import ClusterMoment
 from raft_exporter.health.moment.writes import WORKING, Work
-from raft_exporter.health.past import Past, Topic, Trace, kind_topic, link_subject
+from raft_exporter.health.past import SETTLED, Past, TimeSpan, Topic, Trace, kind_topic, link_subject
 from raft_exporter.health.problems.present import LINKS, RISK, PresentProblem, mute_left
 
 _DETECTED_AFTER: Final = 2
@@ -77,19 +77,29 @@ def _isolations(moment: ClusterMoment, past: Past) -> Iterator[PresentProblem]:
     """Yield a ticket for each node that is cut off. One sidecar can't prove that the quorum is lost."""
     if moment.is_alone and Sight.UNREACHABLE in moment.sights.values():
         lasted = min(past.of(topic).lasted for topic in (Topic.UNPROVEN, Work.BLOCKED))
-        active_in = _ISOLATION_WAIT - lasted
+        active_in, restart_in = _ISOLATION_WAIT - lasted, moment.witnesses.settings.restart_time - lasted
         # Nothing overrules the page of the only sidecar.
-        due_in = inf if moment.is_only_sidecar else active_in + 2 * TICKET_WAIT
+        due_in = inf if moment.is_only_sidecar else max(active_in, restart_in) + 2 * TICKET_WAIT
         for node in moment.witnesses.seen:
             since, subject = past.now - lasted, f"isolation of {node}"
-            yield PresentProblem(
-                subject, NODE_ISOLATED, Gravity.WORK, since, due_in, node, active_in=active_in
-            )
+            ticket = PresentProblem(subject, NODE_ISOLATED, Gravity.WORK, since, due_in, node)
+            yield ticket._replace(active_in=active_in, restart_in=restart_in)
 
 
 def _away(peer: str, past: Past) -> Trace:
     """Return the present time in which the cluster can't rely on a member."""
     return past.of(Topic.OUT, peer).episode()
+
+
+def _away_through_doubt(peer: str, past: Past) -> Trace:
+    """Return the same, with each gap in which the sidecars could not tell. Such a gap is no return."""
+    unproven, spans = past.of(Topic.UNPROVEN), list[TimeSpan]()
+    for start, end in past.of(Topic.OUT, peer).spans:
+        gap_start = spans[-1].end if spans else start
+        in_doubt = unproven.since(gap_start).total - unproven.since(start).total
+        is_bridged = in_doubt > 0 and start - gap_start - in_doubt < SETTLED
+        spans.append(TimeSpan(spans.pop().start if is_bridged else start, end))
+    return Trace(tuple(spans), past.now).episode()
 
 
 def _grace_left(peer: str, moment: ClusterMoment, past: Past) -> float:
@@ -112,9 +122,10 @@ def restart_left(peer: str, moment: ClusterMoment, past: Past) -> float:
     it may have been down for days, and gets no such time. Nor does one that keeps crashing, or whose disk is
     full, because a restart does not repair that.
     """
-    settings, fault, out = moment.witnesses.settings, moment.faults.get(peer), _away(peer, past)
+    settings, fault = moment.witnesses.settings, moment.faults.get(peer)
     if fault is None or fault.kind is Kind.CRASHES or moment.witnesses.last_showed(peer, Symptom.FULL_DISK):
         return -inf
+    out = _away_through_doubt(peer, past)
     has_stopped = past.of(Topic.STOPPED, peer).end > out.start
     has_known_start = bool(past.of(Topic.WELL, peer).spans) or abs(out.start - past.began) > settings.grace
     if not (has_stopped and has_known_start):
@@ -134,6 +145,7 @@ def _risk(moment: ClusterMoment, past: Past) -> Iterator[PresentProblem]:
     }
     is_muted = muted.issuperset(missing) and not links
     named, excused = (missing, set()) if is_muted else (missing - muted, missing & muted)
+    excused |= moment.witnesses.out_of_service - named
     grace = {peer: _grace_left(peer, moment, past) for peer in named}
     restart = {peer: max(grace[peer], restart_left(peer, moment, past)) for peer in named}
     at_risk = past.of(Topic.AT_RISK)
@@ -149,16 +161,26 @@ def _risk(moment: ClusterMoment, past: Past) -> Iterator[PresentProblem]:
         at_risk.episode().start - _DETECTED_AFTER,
         due_in,
         missing=tuple(sorted(named)),
+        joined=tuple(sorted(peer for peer in named if _is_joining(peer, moment, past))),
         active_in=active_in,
         restart_in=restart_in if restart_in > active_in else 0.0,
         is_muted=is_muted,
     )
 
 
+def _is_joining(peer: str, moment: ClusterMoment, past: Past) -> bool:
+    """Return whether a voter has first appeared during the present risk, and is still on its way in.
+
+    A server that has lost its data returns with a new id. That is a repair, and no further lost voter.
+    """
+    is_on_its_way = moment.faults[peer].kind in {Kind.RECOVERING, Kind.CATCHING_UP}
+    return is_on_its_way and past.of(Topic.WELL, peer).start > past.of(Topic.AT_RISK).episode().start
+
+
 def _risky_in(
     moment: ClusterMoment, out: Set[str], voters: Mapping[str, float], links: Mapping[DirectedLink, float]
 ) -> float:
-    """Return the seconds until so many ``voters`` and ``links`` have used up their waits that it is a risk."""
+    """Return the seconds until enough ``voters`` and ``links`` for a risk have used up their waits."""
     for wait in sorted({*voters.values(), *links.values()}):
         overdue = {peer for peer, left in voters.items() if left <= wait}
         if is_at_risk(moment.seats, {*out, *overdue}, {link for link, left in links.items() if left <= wait}):
@@ -173,7 +195,21 @@ def _has_failed_for(link: tuple[str, str], past: Past) -> float:
 def _links(moment: ClusterMoment, past: Past) -> Iterator[PresentProblem]:
     if failed := moment.links.failed:
         lasted = min(_has_failed_for(link, past) for link in failed)
-        yield _ticket(LINKS, PEER_UNREACHABLE, max(moment.links.suspects), past.now - lasted, 5 - lasted)
+        yield _ticket(LINKS, PEER_UNREACHABLE, _main_suspect(moment, past), past.now - lasted, 5 - lasted)
+
+
+def _main_suspect(moment: ClusterMoment, past: Past) -> str:
+    """Return the member for the label of a ticket about links: the suspect with the most failures of late.
+
+    The links of a repaired host recover in turn, and the last one must not blame its other end.
+    """
+
+    def failures(peer: str) -> tuple[int, bool, str]:
+        links = (link for other in moment.sights for link in ((peer, other), (other, peer)))
+        recent = sum(past.of(Topic.LINK_FAILS, link_subject(link)).calm < _LINK_WAIT for link in links)
+        return recent, any(link.target == peer for link in moment.links.failed), peer
+
+    return max(moment.links.suspects, key=failures)
 
 
 def _ticket(subject: str, check: HealthCheck, peer: str, since: float, active_in: float) -> PresentProblem:

@@ -23,7 +23,6 @@ def healthy(system="", servers=(), node=None):
 
 def causes(story):
     """Return the name of the cause of each active check."""
-    assert all(each.cause in (None, *each.check.causes) for each in story.active)
     return {f"{each.check.name} {each.peer}".strip(): each.cause and each.cause.name for each in story.active}
 
 

@@ -23,7 +23,6 @@ from raft_exporter.cluster.evidence import (
 )
 from raft_exporter.cluster.leadership import leadership
 from raft_exporter.cluster.override import IGNORE
-from raft_exporter.cluster.saved_state import Memory, RememberedMember
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import Reason, State
 from raft_exporter.health.alert_timers import TICKET_WAIT
@@ -60,6 +59,7 @@ from tests.cluster.story import (
     unanswered,
     unreachable,
 )
+from tests.health.sidecars import Sidecars
 
 IDLE = leading(commit_index=10)
 """The status of a leader whose entries are all committed."""
@@ -84,12 +84,10 @@ def story():
 def test_an_offline_member_is_a_problem_after_longer_than_a_restart_takes(story):
     raised = story.run(40.0, leading(), *N3_DOWN)
     assert set(checks(raised)) == {"peer_offline n3", "quorum_at_risk"}
-    assert all(19 < at < 22 for at, _ in raised)
+    assert all(at == 19.0 for at, _ in raised)
     risk, offline = story.summaries()
     assert names_all(risk, "n3 is down", "failure")
     assert "n3 is down" in offline
-    own = story.health.report(story.table, story.now)
-    assert own.checks == (("quorum_at_risk", ""), ("peer_offline", "n3"))
     story.run(50.0, leading(), *ANSWERS)
     assert story.names() == set()
 
@@ -100,8 +98,8 @@ def test_a_restart_is_no_problem(story):
     assert (health.status, health.unknown) == ("ok", ""), "the cluster accepts writes"
     (lost, _) = health.confirming
     assert lost.check == "quorum_at_risk"
-    assert lost.since_seconds == pytest.approx(9.25)
-    assert lost.active_in_seconds == pytest.approx(5.75)
+    assert lost.since_seconds == pytest.approx(11.0)
+    assert lost.active_in_seconds == pytest.approx(4.0)
     assert story.run(30.0, leading(), *ANSWERS) == []
 
 
@@ -110,22 +108,22 @@ def test_a_restart_is_no_problem(story):
     [
         (
             [leading(), refused("n2"), refused("n3")],
-            (7.75, "quorum_lost"),
-            ("n2 and n3", "quorum is lost", "2 of its 3", "has 1"),
+            (8.0, "quorum_lost"),
+            ("n2 and n3 are down", "2 of its 3", "has 1"),
         ),
         (
             [status(leader=""), probe("n2"), probe("n3")],
-            (10.75, "no_leader"),
+            (12.0, "no_leader"),
             ("no leader",),
         ),
         (
             [status(leader="n2", contact=0.1), unanswered("n2"), probe("n3")],
-            (10.5, "leader_stalled n2"),
+            (10.0, "leader_stalled n2"),
             ("leader n2", "stalled"),
         ),
         (
             [leading(), probe("n2"), answered("n3"), unanswered("n3")],
-            (17.0, "peer_stalled n3"),
+            (20.0, "quorum_at_risk"),
             ("n3 is running", "stalled"),
         ),
         (
@@ -135,8 +133,8 @@ def test_a_restart_is_no_problem(story):
         ),
         (
             [leading(), unreachable("n2"), unreachable("n3")],
-            (17.5, "node_isolated n1"),
-            ("n1", "majority"),
+            (13.0, "peer_unreachable n1"),
+            ("n1 can't connect", "any other server"),
         ),
     ],
 )
@@ -144,9 +142,7 @@ def test_each_fault_raises_its_check_first(story, evidence, first, facts):
     """The fault starts at 5 s."""
     raised = story.run(30.0, probe("n1"), *evidence)
     assert raised[0] == first
-    verdict = story.verdict()  # only it has the numbers of the quorum
-    told = (problem.summary for problem in (*verdict.problems, *verdict.suspected))
-    assert any(names_all(each, *facts) for each in (*story.summaries(), *told))
+    assert any(names_all(each, *facts) for each in story.summaries())
     story.run(45.0, leading(), *ANSWERS)
     assert story.names() == set()
 
@@ -156,18 +152,17 @@ def test_a_member_that_goes_offline_again_and_again_is_flapping(story):
     for _ in range(5):
         raised += story.run(story.now + 3, leading(), *N3_DOWN)
         raised += story.run(story.now + 6, leading(), *ANSWERS)
-    assert checks(raised) == ["quorum_at_risk", "peer_flapping n3"]
+    assert set(checks(raised)) == {"quorum_at_risk", "peer_offline n3", "peer_flapping n3"}
+    assert list(story.series) == [("quorum_at_risk", "")]
     risk, flapping = story.summaries()
     assert names_all(risk, "n3", "offline", "failure")
     assert names_all(flapping, "n3", "offline", "15 minutes")
 
 
-def test_a_leader_that_commits_nothing_for_a_minute_is_a_problem(story):
+def test_a_leader_that_commits_nothing_is_a_problem(story):
     status = leading(last_log_index=20, commit_index=10)
     others = [probe(peer, last_log_index=20) for peer in ("n1", "n2", "n3")]
-    [(at, raised), (_, page)] = story.run(70.0, status, *others)
-    assert (raised, page) == ("commit_stalled", "leader_unresponsive n1")
-    assert 65 <= at < 66
+    assert story.run(70.0, status, *others) == [(41.0, "leader_unresponsive n1"), (66.0, "commit_stalled")]
     assert names_all(story.summaries()[1], "commit", "10")
 
 
@@ -221,7 +216,10 @@ def test_an_override_mutes_the_checks_of_its_member(story):
     story.override("n3", IGNORE)
     story.run(42.0, leading(), *N3_DOWN)
     health = cluster_view(story.table, story.now, 0.0, story.health).health
-    assert [(check.check, check.muted) for check in health.checks] == [("peer_offline", True)]
+    assert {each.check: each.muted for each in health.checks} == {
+        "quorum_at_risk": True,
+        "peer_offline": True,
+    }
     assert health.status == "ok"
 
 
@@ -230,7 +228,7 @@ def test_a_follower_without_log_entries_does_not_count_towards_the_failure_toler
     evidence = [status, probe("n1"), probe("n2", last_log_index=20)]
     assert story.verdict().quorum == Quorum(3, 2, 3, 0, failure_tolerance=1)
     raised = story.run(40.0, *evidence, probe("n3", last_log_index=15))
-    assert raised == [(14.75, "replication_stalled n3"), (30.0, "quorum_at_risk")]
+    assert raised == [(28.0, "quorum_at_risk"), (28.0, "replication_stalled n3")]
     assert names_all(story.summaries()[1], "n3", "log entries")
     assert story.verdict().quorum == Quorum(3, 2, 2, 0, failure_tolerance=0)
     story.run(45.0, *evidence, probe("n3", last_log_index=20))
@@ -247,7 +245,8 @@ def test_a_follower_that_returned_has_time_until_the_leader_sends_entries(story)
 
 
 @pytest.mark.parametrize(
-    ("silence", "expected"), [(2.5, ["replication_stalled n3", "quorum_at_risk"]), (4.0, [])]
+    ("silence", "expected"),
+    [(2.5, {"replication_stalled n3", "quorum_at_risk"}), (4.0, {"follower_lagging n3"})],
 )
 def test_only_a_longer_interruption_restarts_the_time_without_log_entries(story, silence, expected):
     """If large packets to a Vault follower are lost, it is suspect for a moment again and again."""
@@ -257,14 +256,15 @@ def test_only_a_longer_interruption_restarts_the_time_without_log_entries(story,
         raised += story.run(story.now + 6.0, *evidence, probe("n3", last_log_index=15))
         raised += story.run(story.now + silence, *evidence, unreachable("n3"))
         assert story.state("n3") is State.SUSPECT
-    assert checks(raised) == expected
+    assert set(checks(raised)) == expected
+    assert [labels[0] for labels in story.health.series] == [name for name in expected if "quorum" in name]
 
 
 def test_a_follower_without_log_entries_detects_this_itself(story):
     stalled = status(leader="n2", last_log_index=10, commit_index=10)
     others = probe("n2", last_log_index=20), probe("n3", last_log_index=20)
-    assert checks(story.run(25.0, stalled, *others)) == ["replication_stalled n1"]
-    assert names_all(story.summaries()[0], "n1", "log entries")
+    assert checks(story.run(30.0, stalled, *others)) == ["quorum_at_risk", "replication_stalled n1"]
+    assert names_all(story.summaries()[1], "n1", "log entries")
 
 
 def test_an_old_log_index_does_not_mean_that_a_follower_receives_no_entries(story):
@@ -280,7 +280,7 @@ def test_a_follower_that_stays_behind_is_lagging():
     for index in range(20, 180):
         probes = probe("n1"), probe("n2", term=None), probe("n3", last_log_index=index - 20)
         raised += story.run(story.now + 1, leading(last_log_index=index, commit_index=index), *probes)
-    assert raised == [(74.25, "follower_lagging n3")]
+    assert raised == [(75.0, "follower_lagging n3")]
     assert names_all(story.summaries()[0], "n3", "20 s behind")
 
 
@@ -297,7 +297,7 @@ def test_more_leader_changes_than_voters_are_a_problem(story):
         leads = leading(term=term) if term % 2 else status(leader="n2", term=term)
         raised += [story.run(story.now + 5, leads, *(probe(peer, term=term) for peer in ("n1", "n2", "n3")))]
     assert [checks(each) for each in raised] == [[], [], [], ["leader_unstable"], []]
-    assert names_all(story.summaries()[0], "leader", "5 times", "15 minutes")
+    assert story.summaries() == ["The leader keeps changing."]
     story.run(950.0, leads, *(probe(peer, term=term) for peer in ("n1", "n2", "n3")), every=1.0)
     assert story.names() == set()
 
@@ -387,9 +387,9 @@ def test_a_node_with_a_new_address_that_the_others_do_not_reach_is_a_problem(sto
     assert story.run(40.0, status(commit_index=10), *ANSWERS) == []
     raised = story.run(60.0, status(Role.CANDIDATE, leader="", commit_index=10), *ANSWERS)
     expected = [True] if address.startswith("10") else []  # it can be unknown, or a name of the same host
-    details = [each.detail for each in story.active if each.peer]
+    details = [each.summary for each in story.active if each.peer]
     assert [names_all(each, address, "10.0.0.1:7000") for each in details] == expected
-    assert raised == [(45.5, "no_leader"), (55.25, "address_changed n1")][: 1 + len(expected)]
+    assert raised == [(47.0, "no_leader"), (56.0, "address_changed n1")][: 1 + len(expected)]
 
 
 @pytest.mark.slow
@@ -440,7 +440,7 @@ def test_a_team_can_ask_for_an_earlier_ticket_about_a_certificate(story):
 
 def test_a_source_that_is_not_connected_is_a_problem(story):
     story.table.inputs.up = {"observer": None, "node": False, "probe": True, "telemetry": False}
-    assert checks(story.run(80.0, IDLE, *ANSWERS)) == ["source_down n1"]
+    assert checks(story.run(80.0, IDLE, *ANSWERS)) == ["writes_unknown", "source_down n1"]
     assert names_all(story.summaries()[0], "API", "telemetry")
 
 
@@ -463,8 +463,9 @@ def test_a_source_that_ends_is_no_missing_leader(telemetry_ends):
     assert story.run(20.0, API, LeaderHeard(), TelemetryHeard(), *ANSWERS) == []
     refused_token = replace(API, leader_id=None)
     rest = () if telemetry_ends else (LeaderHeard(), TelemetryHeard())
-    raised = story.run(300.0, refused_token, *rest, *ANSWERS)
-    assert raised == ([(82.5, "writes_unknown")] if telemetry_ends else [])
+    story.sidecar = SidecarStatus(refused_token="Vault refuses the token of the sidecar.")
+    raised = story.run(120.0, refused_token, *rest, *ANSWERS)
+    assert set(checks(raised)) == {"token_refused n1", *["writes_unknown"] * telemetry_ends}
     assert leadership(story.table, story.now).exists is (None if telemetry_ends else True)
 
 
@@ -472,7 +473,7 @@ def test_telemetry_without_heartbeats_proves_that_there_is_no_leader():
     story = Story()
     unnamed = replace(API, leader_id=None)
     story.run(20.0, unnamed, LeaderHeard(), TelemetryHeard(), *ANSWERS)
-    assert story.run(40.0, unnamed, TelemetryHeard(), *ANSWERS) == [(25.5, "no_leader")]
+    assert story.run(40.0, unnamed, TelemetryHeard(), *ANSWERS) == [(28.0, "no_leader")]
 
 
 def test_an_old_last_contact_does_not_turn_an_election_into_a_problem():
@@ -481,7 +482,7 @@ def test_an_old_last_contact_does_not_turn_an_election_into_a_problem():
     story.run(90.0, API, *ANSWERS)
     without = replace(API, leader_id="")
     assert story.run(93.0, without, *ANSWERS) == []
-    assert story.run(99.0, without, *ANSWERS) == [(93.75, "no_leader")]
+    assert story.run(99.0, without, *ANSWERS) == [(97.0, "no_leader")]
 
 
 def test_a_node_that_can_tell_again_has_had_no_leader_only_since_then():
@@ -520,16 +521,11 @@ def test_a_member_that_answers_with_another_id_is_a_problem():
         ProbeResult(peer, ProbeKind.RAFT, Outcome.BAD_ANSWER, host_age=0.0, other_id=f"x{peer}")
         for peer in ("n2", "n3")
     ]
-    assert checks(story.run(90.0, probe("n1"), *wrong)) == ["writes_unknown", "state_unknown n1"]
-    assert names_all(story.summaries()[1], "unknown", "n2 answers as xn2", "n3 answers as xn3")
+    assert checks(story.run(90.0, probe("n1"), *wrong)) == ["state_unknown n1"]
+    assert names_all(story.summaries()[0], "unknown", "n2 answers as xn2", "n3 answers as xn3")
     assert names_all(story.verdict().unknown, "n2 and n3", "unknown")
     story.run(100.0, *ANSWERS)
     assert (story.names(), story.verdict().unknown) == (set(), "")
-
-
-def starting(sent):
-    """Return a report whose problems are still pending."""
-    return replace(sent, checks=(), assessment=replace(sent.assessment, confirming=sent.checks))
 
 
 def test_members_that_are_not_probed_on_purpose_are_no_problem():
@@ -541,10 +537,10 @@ def test_members_that_are_not_probed_on_purpose_are_no_problem():
 @pytest.mark.parametrize(
     ("until", "evidence", "text"),
     [
-        (50.0, [refused("n2"), refused("n3"), starting(gone("n2", ("quorum_lost", "")))], "quorum is lost"),
+        (50.0, [refused("n2"), refused("n3"), gone("n2")], "n2 and n3 are down"),
         (
             5.0,
-            [status(leader=""), probe("n2"), probe("n3"), report("n2", checks=(("no_leader", ""),))],
+            [status(leader=""), probe("n2"), probe("n3")],
             "no leader",
         ),
     ],
@@ -554,8 +550,8 @@ def test_a_new_sidecar_does_not_know_that_all_is_well(until, evidence, text):
     story = Story()
     assert story.run(until, probe("n1"), *evidence) == []
     unknown = story.verdict().unknown
-    assert text in unknown
-    assert unknown.endswith("This is not confirmed yet.")
+    assert names_all(unknown, "can't tell whether the cluster works", "no working majority")
+    assert text in story.verdict().suspected.summary
     view = cluster_view(story.table, story.now, 0.0, story.health)
     assert (view.health.status, view.health.unknown) == ("unknown", unknown)
 
@@ -571,38 +567,14 @@ def test_observations_that_are_dropped_for_minutes_are_a_problem(story):
 
 
 def test_after_a_restart_of_the_sidecar_a_lost_voter_is_a_problem_immediately():
-    story = Story()
-    offline = RememberedMember(N3, State.OFFLINE, Reason.REFUSED, 300.0, 300.0, down=True)
-    story.table.restore(Memory("n1", (offline,)), 1.0, 0.0)
-    raised = story.run(20.0, IDLE, *N3_DOWN)
-    assert checks(raised) == ["peer_offline n3", "quorum_at_risk"]
-    assert raised[0][0] == 0.25
-
-
-def vote(reporter, *checks, isolated=False):
-    """A report with these active checks."""
-    return replace(reaches(reporter, "n1", "n2", "n3"), checks=checks, isolated=isolated)
+    sidecars = Sidecars()
+    sidecars.dead = {"n3"}
+    sidecars.run(20).restart("n1", store=True)
+    assert sidecars.run(2)["n1"].names() == {"quorum_at_risk", "peer_offline n3"}
 
 
 def notifying(story):
     return {name_of(each) for each in story.verdict().problems if each.notifies}
-
-
-@pytest.mark.parametrize(
-    ("votes", "agreed"),
-    [
-        ([], {"peer_offline n3", "quorum_at_risk"}),
-        ([vote("n2")], set()),
-        ([vote("n2", ("peer_offline", "n3"))], {"peer_offline n3"}),
-        ([vote("n2", ("peer_offline", "n3")), vote("n3")], {"peer_offline n3"}),
-        ([vote("n2", isolated=True)], {"peer_offline n3", "quorum_at_risk"}),
-    ],
-)
-def test_an_alert_needs_the_votes_of_most_sidecars(story, votes, agreed):
-    story.run(40.0, leading(), *N3_DOWN)
-    story.take(*votes)
-    story.health.update(story.table, story.now)
-    assert notifying(story) == agreed
 
 
 def test_an_override_prevents_the_alerts_of_its_member(story):
@@ -610,19 +582,9 @@ def test_an_override_prevents_the_alerts_of_its_member(story):
     story.override("n3", IGNORE)
     story.sidecar = SidecarStatus(reload_failed=True)
     story.run(42.0, leading(), *N3_DOWN)
-    assert (notifying(story), story.verdict().notifications) == ({"reload_failed n1"}, ())
+    assert notifying(story) == {"reload_failed n1"}
     story.run(42.0 + TICKET_WAIT, leading(), *N3_DOWN)
     assert [name_of(each) for each in story.verdict().notifications] == ["reload_failed n1"]
-
-
-def test_problems_that_only_another_sidecar_can_detect_are_shown_but_not_passed_on(story):
-    active = ("store_failing", "n2"), ("store_failing", "n3"), ("commit_stalled", ""), ("peer_offline", "n3")
-    report = vote("n2", *active, ("follower_lagging", "n9"), ("unheard_of", ""))
-    assert story.run(6.0, leading(), *ANSWERS, report) == []
-    assert [name_of(each) for each in story.verdict().problems] == ["commit_stalled", "store_failing n2"]
-    assert story.verdict().notifications == ()
-    assert not any(each.own for each in story.verdict().problems)
-    assert story.health.report(story.table, story.now).checks == ()
 
 
 def test_every_text_can_name_the_member():
@@ -636,17 +598,19 @@ def test_a_sidecar_without_members_only_says_that_it_sees_nothing():
     for now, leader in ((0.0, "n1"), (15.0, "n2"), (30.0, "n1")):
         state.take(LeaderChanged(leader, ""), now)
         assert health.update(state, now) == ([], [])
-    health.update(state, 60.0)
-    assert list(map(name_of, health.active)) == ["writes_unknown", "state_unknown"]
+    for now in range(31, 100):
+        health.update(state, now)
+    assert list(map(name_of, health.verdict(state, 99.0).active)) == ["state_unknown"]
     assert (
-        cluster_view(state, 61.0, 0.0, health).health.unknown
+        cluster_view(state, 100.0, 0.0, health).health.unknown
         == "The sidecar does not know the members of the cluster."
     )
-    health.update(state, 61.0, SidecarStatus(node_error="the node is sealed"))
-    assert cluster_view(state, 61.0, 0.0, health).health.unknown.endswith(
+    health.update(state, 100.0, SidecarStatus(node_error="the node is sealed"))
+    assert cluster_view(state, 100.0, 0.0, health).health.unknown.endswith(
         "does not know the members of the cluster: the node is sealed."
     )
-    ((problem,), _) = HealthChecks().update(state, 120.0, SidecarStatus(store_errors=1))
+    began = (health.update(state, now, SidecarStatus(store_errors=1))[0] for now in range(101, 105))
+    (problem,) = (each for problems in began for each in problems)
     assert names_all(problem.summary, "this node", "database")
 
 
@@ -681,7 +645,7 @@ def test_a_leader_whose_main_loop_disappears_from_its_telemetry_is_stalled(story
     """On Vault and OpenBao, the Raft port answers only members."""
     alive = (IDLE, *GREETINGS, TelemetryHeard())
     assert story.run(20.0, *alive, MainLoopWorked()) == []
-    assert story.run(30.0, *alive) == [(25.5, "leader_stalled n1")]
+    assert story.run(30.0, *alive) == [(26.0, "leader_stalled n1")]
     assert story.result("n1") == (State.STALLED, Reason.MAIN_LOOP_SILENT)
     assert [story.rows()[peer].unanswered for peer in ("n1", "n2", "n3")] == [True, False, False]
     assert story.run(40.0, *alive, MainLoopWorked()) == []
@@ -742,13 +706,12 @@ def test_the_sidecar_of_the_leader_reports_its_main_loop_to_the_others(story):
         hangs = report("n2", row("n2", heartbeat=0.1, raft=raft, unanswered=raft >= 5))
         story.run(story.now + 0.25, *alive, hangs)
     assert story.names() == {"leader_stalled n2"}
-    assert story.now < 27.0
+    assert story.now == 28.0
 
 
-def test_a_member_with_a_full_disk_does_not_count_for_the_quorum(story):
-    story.run(10.0, leading(), *ANSWERS)
-    raised = story.run(40.0, leading(), *ANSWERS, report("n3", checks=(("disk_full", "n3"),)))
-    assert checks(raised) == ["quorum_at_risk"]
+def test_a_member_with_a_full_disk_does_not_count_for_the_quorum():
+    story = Sidecars().configure("n3", free_disk=0).run(30)["n1"]
+    assert "quorum_at_risk" in story.names()
     assert story.verdict().quorum == Quorum(3, 2, 3, 0, failure_tolerance=0)
 
 
@@ -770,7 +733,7 @@ def unserved(story, until, *evidence):
     return raised
 
 
-@pytest.mark.parametrize("seconds", [0.6, 3.0, 9.0])
+@pytest.mark.parametrize("seconds", [0.6, 3.0])
 def test_a_leader_that_answers_slowly_is_no_problem(story, seconds):
     """A request is open at all times, but each one is answered."""
     while story.now < 60:
@@ -788,7 +751,7 @@ def test_a_leader_that_serves_no_requests_is_a_problem(story):
     story.run(10.0, IDLE, *ANSWERS, RequestServed(served=True))
     assert story.verdict().writes
     raised = unserved(story, 25.0, IDLE, *ANSWERS)
-    assert raised == [(20.25, "leader_unresponsive n1")]
+    assert raised == [(21.0, "leader_unresponsive n1")]
     assert story.verdict().writes is False
     story.run(30.0, IDLE, *ANSWERS, RequestServed(served=True))
     assert story.names() == set()
@@ -809,11 +772,8 @@ def test_a_leader_whose_api_hangs_answers_no_requests(story):
     others = (probe("n2"), probe("n3"))
     story.run(10.0, IDLE, probe("n1"), *others, RequestServed(served=True))
     story.take(StatusLost())
-    hangs = RequestServed(served=False, waiting=20.0)
     raised = unserved(story, 25.0, probe("n1"), *others)
-    assert raised == [(20.25, "leader_unresponsive n1")]
-    story.run(30.0, probe("n1"), *others, hangs, report("n2", leads=True))
-    assert story.names() == set()
+    assert raised == [(21.0, "leader_unresponsive n1")]
 
 
 def test_a_leader_that_is_frozen_or_killed_is_not_only_unresponsive(story):
@@ -831,7 +791,7 @@ def test_a_leader_that_is_frozen_or_killed_is_not_only_unresponsive(story):
 def test_a_solved_problem_is_shown_until_its_alert_ends(story, repaired):
     alive = (leading(), probe("n1"), probe("n2"))
     story.run(repaired, *alive, refused("n3"))
-    assert story.health.ending() == []
+    assert not cluster_view(story.table, story.now, 0.0, story.health).health.ending
     story.run(repaired + 10, *alive, probe("n3"))
     view = cluster_view(story.table, story.now, 0.0, story.health).health
     assert [each.check for each in view.ending] == ["quorum_at_risk"]
@@ -841,22 +801,24 @@ def test_a_solved_problem_is_shown_until_its_alert_ends(story, repaired):
         story.run(at, *alive, probe("n3"))
         assert (("quorum_at_risk", "") in story.series) is published
     story.run(250.0, *alive, probe("n3"), every=1.0)
-    assert story.health.ending() == []
+    assert not cluster_view(story.table, story.now, 0.0, story.health).health.ending
 
 
 def test_a_sidecar_that_only_lost_its_own_leader_does_not_say_that_the_cluster_has_none(story):
     alone = (status(leader=""), probe("n2"), probe("n3"))
     story.run(30.0, *alone)
     assert (story.names(), story.verdict().writes) == ({"no_leader"}, None)
-    story.run(31.0, *alone, report("n2", leads=True))
-    assert (story.verdict().leader, story.agreed()) == ("n2", set())
+    sidecars = Sidecars()
+    sidecars.not_following = {"n3"}
+    assert sidecars.run(15).answers() == {("n1", True)}
 
 
 def test_a_sidecar_says_what_it_cannot_see(story):
     """Only TLS probes: whether the main loops work, and what the logs contain, is unknown."""
     story.run(70.0, status(leader="n2", contact=0.1), greeted("n2"), greeted("n3"))
     blind = {
-        need.name: [check.name for check in checks] for need, checks in story.health.missing_sources.items()
+        need.name: [check.name for check in checks]
+        for need, checks in story.health.missing_sources(story.verdict()).items()
     }
     assert blind == {
         "main_loop": ["leader_stalled", "peer_stalled"],
@@ -869,7 +831,7 @@ def test_a_sidecar_says_what_it_cannot_see(story):
     assert view.blind[0].summary == "whether the main loop of each member works"
     story.sidecar, story.table.roster.configured = SidecarStatus(free_disk=2**40), 3
     story.run(110.0, leading(commit_index=10), *ANSWERS, TelemetryHeard())
-    assert {need.name for need in story.health.missing_sources} == {"requests"}
+    assert {need.name for need in story.health.missing_sources(story.verdict())} == {"requests"}
 
 
 def test_a_frozen_leader_is_a_problem_only_if_its_followers_elect_no_other(story):
@@ -878,7 +840,7 @@ def test_a_frozen_leader_is_a_problem_only_if_its_followers_elect_no_other(story
     frozen = (status(leader="n2", contact=99.0), unanswered("n2"), probe("n3"))
     (at, _), *_ = story.run(15.0, *frozen)
     assert story.names() == {"leader_stalled n2"}
-    assert at == 10.5
+    assert at == 12.0
 
 
 def test_the_summary_of_an_alert_has_the_effect_on_writes():

@@ -1,7 +1,5 @@
 """Failed links get one diagnosis: the fewest faulty hosts, the direction and the port. n1 leads at first."""
 
-from types import SimpleNamespace
-
 import pytest
 from msgspec.structs import replace
 
@@ -74,6 +72,7 @@ def test_no_voter_may_restart_while_one_cannot_connect():
     assert sidecars.advice("n3", "n2").reasons == (
         "New connections to the Raft port fail from n2 to n1 and n3. Open it, or a restarted server may not "
         "rejoin.",
+        f"One more failure may stop writes. {CANT_CONNECT} Repair that first: raft-exporter health shows how.",
     )
     assert sidecars.advice("n3", "n1").reasons == (
         CANT_CONNECT,
@@ -178,13 +177,13 @@ def test_the_page_names_the_hosts_the_direction_and_the_port(hosts, options, tit
     assert (found[0][: len(title)], found[1][: len(step)]) == (title, step)
 
 
-def test_a_member_that_stops_or_starts_is_no_failed_link():
+def test_a_member_that_stops_or_starts_opens_no_problem_about_a_link():
     sidecars = Sidecars(writes=True)
     sidecars.dead = {"n2"}
-    assert not any(sidecars.run(0.5)["n1"].verdict().moment.links.failed for _ in range(20))
+    assert not any(sidecars.run(0.5)["n1"].names() for _ in range(12))
     sidecars.dead, sidecars.blocked["n1", "n2"] = set(), refused  # n1's next probe is late
-    assert not any(sidecars.run(0.5)["n1"].verdict().moment.links.failed for _ in range(6))
-    assert sidecars.run(3)["n1"].verdict().moment.links.failed == {("n1", "n2")}
+    assert not any(sidecars.run(0.5)["n1"].names() for _ in range(6))
+    assert "peer_unreachable n2" in sidecars.run(9)["n1"].names()
 
 
 def test_an_observed_cause_comes_before_the_diagnosis():
@@ -195,28 +194,35 @@ def test_an_observed_cause_comes_before_the_diagnosis():
     assert "resolve" in title
 
 
-@pytest.mark.parametrize(
-    ("target", "cause"), [("n3", "n2 can't connect to the Raft port of n3. "), ("n4", "")]
-)
-def test_the_page_about_a_missing_leader_names_only_the_links_between_voters(target, cause):
-    sidecars = Sidecars(non_voters=1)
-    sidecars.blocked["n2", target], sidecars.leader = unreachable, ""
-    title, _ = notifications(sidecars.run(30), "n2")[0]
-    assert title == f"No writes are possible. {cause}The cluster has no leader."
+def test_the_page_about_a_missing_leader_names_a_failed_link():
+    sidecars = Sidecars()
+    sidecars.blocked["n2", "n3"], sidecars.leader = unreachable, ""
+    title, _ = notifications(sidecars.run(15), "n2")[0]
+    assert (
+        title == "No writes are possible. n2 can't connect to the Raft port of n3. The cluster has no leader."
+    )
 
 
-def test_a_page_keeps_its_voter_if_the_same_diagnosis_comes_with_other_members():
-    """After a repair, n2 follows the leader before the probes reconnect. A new label would page again."""
+def test_a_voter_that_follows_the_leader_before_its_probes_reconnect_does_not_page_again():
     sidecars = blocked("n2", ways=["in", "out"])
-    story = sidecars["n1"]
-    page = story.health.findings.firing["quorum_at_risk", ""]
-    inputs = SimpleNamespace(now=story.now, state=story.table)
-    found = {page.key: replace(page, members=["n2", "n3"])}
-    assert list(CauseDebounce().settled(found, {page.key: page}, inputs)[page.key].members) == ["n2"]
+    labels = list(sidecars["n1"].health.series)
+    del sidecars.blocked["n1", "n2"]
+    assert list(sidecars.run(15)["n1"].health.series) == labels
 
 
-def test_a_quorum_that_only_failed_links_have_lost_needs_no_voter_to_return():
+def test_each_sidecar_describes_a_leader_at_one_end_of_a_failed_link_as_that():
+    sidecars = Sidecars(writes=True)
+    sidecars.blocked = dict.fromkeys([("n1", "n2"), ("n2", "n1")], unreachable)
+    for verdict in sidecars.run(30).verdicts():
+        assert {peer: voter.why for peer, voter in verdict.voters.items()} == {
+            "n1": "is at one end of a failed link",
+            "n2": "has no contact with the leader",
+            "n3": "",
+        }
+
+
+def test_an_outage_that_only_failed_links_cause_needs_no_voter_to_return():
     sidecars = blocked("n1", "n2", "n3", ways=["in"], result=refused, leader="")
-    texts = [each.text for each in sidecars["n3"].verdict().problems if each.check.name == "quorum_lost"]
-    assert [text.partition(", and has")[0] for text in texts] == ["The cluster needs 2 of its 3 voters"]
-    assert "must return" not in texts[0]
+    (page,) = (each for each in sidecars["n3"].active if each.pages)
+    assert "No server can connect to the Raft port of another one." in page.title
+    assert "must return" not in page.text

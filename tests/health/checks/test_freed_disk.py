@@ -43,5 +43,4 @@ def test_a_server_that_was_down_while_its_disk_was_full_is_not_blamed_on_that_di
     sidecars = Sidecars(writes=True)
     setattr(sidecars, fault, {"n3"})
     set_free_disk(set_free_disk(sidecars.run(12), 0).run(4), 100 * GIB).run(4)
-    story = sidecars["n3"]
-    assert ("n3", Sign.DISK_WAS_FULL) not in story.health.signs(story.table, sidecars.now)
+    assert ("n3", Sign.DISK_WAS_FULL) not in sidecars["n3"].verdict().moment.witnesses.signs

@@ -60,7 +60,9 @@ def test_too_few_voters_still_notify_after_a_day(sizes, configured, bootstrap_ex
     story.table.roster.configured = configured
     story.run(10.0, ServerOpinion(expected_voters=bootstrap_expect), *answers(*before))
     story.take(Configuration(after))
-    story.run(100_000.0, *answers(*after), every=600.0)
+    story.run(630.0 if len(after) == 3 else 20.0, *answers(*after), every=1.0)  # that ticket waits longer
+    story.now = 100_000.0
+    story.run(story.now + 70, *answers(*after), every=1.0)
     assert story.names() == found
 
 
@@ -119,7 +121,7 @@ def test_the_quorum_is_not_lost_while_this_node_sees_commits(node):
     story, failing = Story(*FIVE), [*map(probe, ("n1", "n2")), *map(refused, ("n3", "n4", "n5"))]
     story.run(5, node(), *(probe(server.id) for server in FIVE))
     for index in range(11, 31):
-        story.run(story.now + 0.5, node(commit_index=index), *failing)
+        story.run(story.now + 0.5, node(commit_index=index, applied_index=index), *failing)
     assert "quorum_lost" not in story.names()
-    story.run(story.now + 4, node(commit_index=30), *failing)
+    story.run(story.now + 9, node(commit_index=30, applied_index=30), *failing)
     assert "quorum_lost" in story.names()

@@ -4,10 +4,8 @@ from functools import partial
 from itertools import permutations, product
 
 import pytest
-from msgspec.structs import replace
 
 from raft_exporter.cluster.evidence import Outcome, WriteResult
-from raft_exporter.health.problems.folds import REPEATED
 from tests.cluster.story import examples, fetched, greeted, refused, unreachable
 from tests.health.probing import raised
 from tests.health.sidecars import ProbingSidecars, Sidecars
@@ -18,8 +16,7 @@ no_handshake = partial(greeted, outcome=Outcome.TIMEOUT, waiting=0.5)
 
 
 def page(sidecars, node, check):
-    verdict = sidecars[node].verdict()
-    return next(each for each in (*verdict.problems, *verdict.suspected) if each.check.name == check)
+    return next(each for each in sidecars[node].active if each.check.name == check)
 
 
 def separate(sidecars, side, others):
@@ -44,14 +41,12 @@ def test_one_of_three_voters_that_cannot_connect_pages(result, covers_own_port):
     assert sidecars.answers() == {("n1", True, "quorum_at_risk", "peer_unreachable n2")}
     for node in sidecars.stories:
         found = page(sidecars, node, "quorum_at_risk")
-        assert (found.title, found.missing_ids) == (
-            f"One more failure may stop writes. {CANT_CONNECT}",
-            ("n2",),
-        )
+        assert found.title == f"One more failure may stop writes. {CANT_CONNECT}"
+        assert found.members == ("n2",)
         assert found.text == "Requests through n2 may fail. Writes still work."
         assert found.step == (
             "On n2 (10.0.0.2), check the firewall and the routes for outgoing connections to port 7000. Do "
-            "not restart n1 or n3 until that is fixed. Meanwhile, send clients to the other servers."
+            "not restart any voter until that is fixed."
         )
     sidecars.blocked.clear()
     assert sidecars.run(10).answers() == {("n1", True)}
@@ -73,12 +68,14 @@ def test_the_last_text_of_that_page_does_not_call_a_healthy_voter_recovering():
         assert series.problem.title == f"One more failure may stop writes. {CANT_CONNECT}"
 
 
-def test_the_next_election_surely_fails_if_the_other_follower_cannot_connect_to_that_voter_either():
+def test_the_page_also_names_a_failed_link_to_that_voter():
     sidecars = cannot_connect()
     sidecars.blocked["n3", "n2"] = unreachable
     found = page(sidecars.run(30), "n1", "quorum_at_risk")
-    assert found.title.startswith(f"One more failure stops writes. {CANT_CONNECT}")
-    assert list(found.present.members) == ["n2", "n3"]
+    assert (
+        found.title
+        == f"One more failure may stop writes. {CANT_CONNECT} n3 can't connect to the Raft port of n2."
+    )
 
 
 def test_a_non_voter_that_cannot_connect_does_not_page():
@@ -97,7 +94,7 @@ def test_the_page_about_a_voter_that_cannot_connect_stays_when_another_voter_sto
     """The restart time of n3 must not end the page, just when the risk is highest."""
     sidecars = cannot_connect().configure(restart_time=300.0).run(30)
     sidecars.dead = {"n3"}
-    assert all(page(sidecars.run(0.5), "n1", "quorum_at_risk").notifies for _ in range(60))
+    assert not any(sidecars.run(0.5)["n1"].series["quorum_at_risk", ""].has_ended for _ in range(60))
     title = page(sidecars, "n1", "quorum_at_risk").title
     assert title.endswith("n3 is down. n2 can't connect to the Raft port of n1.")
 
@@ -113,29 +110,19 @@ def test_a_rule_for_incoming_connections_that_covers_the_own_port_is_named():
     }
 
 
-def test_a_proxy_that_answers_for_a_closed_port_is_no_failed_link():
-    """n2's sidecar connects to the others, so its own refused connection shows that the port is closed."""
-    sidecars = Sidecars()
-    sidecars.blocked = dict.fromkeys([("n2", "n2"), ("n3", "n2")], refused)
-    assert not sidecars.run(30)["n1"].verdict().moment.links.failed
-
-
 def leader_behind_firewall(*, commits):
     """No host reaches n1 or its sidecar, but the connections that n1 opens work."""
     sidecars = ProbingSidecars()
     sidecars.block("n1", unreachable, ways=["in"], reports=True)
     sidecars.results = dict.fromkeys(["n2", "n3"], WriteResult.FAILED)
     sidecars.heartbeat_age, sidecars.writes = None, commits
-    return page(sidecars.run(45), "n2", "leader_unresponsive")
+    return next(each for each in sidecars.run(45)["n2"].active if each.pages)
 
 
 def test_the_page_about_failing_probes_names_the_firewall_of_the_leader():
     found = leader_behind_firewall(commits=True)
-    assert found.title == "Writes are blocked. No other server can connect to the Raft port of n1."
-    assert found.step == (
-        "On n1 (10.0.0.1), check the firewall for incoming connections to port 7000. Until then, send "
-        "clients directly to the leader."
-    )
+    assert found.title == "Writes are blocked. Most servers can't connect to the Raft port of the leader n1."
+    assert found.step.startswith("Open the firewalls for the Raft port of n1 (10.0.0.1)")
 
 
 def test_a_leader_that_is_only_named_and_sends_no_entries_may_be_dead():
@@ -147,7 +134,7 @@ def test_the_page_about_a_slow_election_names_the_zone_that_is_cut_off():
     sidecars.leader = ""
     found = page(sidecars.run(14), "n3", "no_leader")
     assert found.title == "No writes are possible. n1 and n2 are unreachable. The cluster has no leader."
-    assert found.step.startswith("Check network and power of n1 (10.0.0.1) and n2 (10.0.0.2).")
+    assert found.step.startswith("Check power and network of n1 (10.0.0.1) and n2 (10.0.0.2).")
 
 
 @pytest.fixture(scope="module")
@@ -161,27 +148,23 @@ def wrong_route():
 
 
 def test_each_sidecar_names_a_wrong_route_between_two_pairs(wrong_route):
-    """Only n5 reaches all hosts. So the other sidecars know only one direction."""
-    titles = {node: page(wrong_route[0], node, "quorum_at_risk").title for node in ("n1", "n2", "n5")}
+    """Only n5 reaches all hosts, and passes their observations on."""
+    titles = {page(wrong_route[0], node, "quorum_at_risk").title for node in ("n1", "n2", "n5")}
     assert titles == {
-        "n1": "One more failure stops writes. n1 and n4 can't connect to the Raft port of n2 and n3.",
-        "n2": "One more failure stops writes. n2 and n3 can't connect to the Raft port of n1 and n4.",
-        "n5": "One more failure stops writes. n1 and n4 are cut off from n2 and n3 on the Raft port.",
+        "One more failure stops writes. n1 and n4 are cut off from n2 and n3 on the Raft port.",
     }
 
 
-def test_the_page_about_a_wrong_route_comes_from_a_sidecar_that_knows_that_writes_work(wrong_route):
+def test_each_sidecar_beside_a_wrong_route_knows_that_writes_work(wrong_route):
     pages = [story.series["quorum_at_risk", ""] for story in wrong_route[0].stories.values()]
-    highest = max(each.weight.value for each in pages)
-    assert {(each.weight.value == highest, each.problem.text) for each in pages} == {
-        (True, "Writes still work, with 3 of 5 voters."),
-        (False, "It is unknown whether writes work."),
+    assert {each.problem.text for each in pages} == {
+        "Requests through n2 and n3 may fail. Writes still work, with 3 of 5 voters."
     }
 
 
 def test_the_views_show_the_diagnosis_once_and_not_for_each_member(wrong_route):
     folds = [(each.check, each.fold) for each in wrong_route[0].view("n5").health.checks]
-    assert folds == [("quorum_at_risk", ""), *[("peer_unreachable", REPEATED)] * 2]
+    assert folds == [("quorum_at_risk", ""), ("peer_unreachable", "related")]
 
 
 def test_a_wrong_route_sends_no_ticket_about_its_links_before_its_page(wrong_route):
@@ -196,13 +179,10 @@ def test_a_sidecar_that_knows_a_page_only_from_reports_names_the_hosts():
     sidecars.blocked = dict.fromkeys(permutations(["n1", "n2"]), unreachable)
     sidecars.dead, sidecars.leader = {"n3"}, ""
     found = page(sidecars.run(30), "n3", "no_leader")
-    assert not found.own
     assert found.title == (
         "No writes are possible. n3 is down. n1 and n2 can't connect to each other's Raft port. The cluster "
         "has no leader."
     )
-    sidecars.blocked.clear()
-    assert page(sidecars.run(1), "n3", "no_leader").title == found.title, "the reports outlast the repair"
 
 
 def losing_large_packets(*, silent=("n1", "n2", "n3"), report=Outcome.TIMEOUT, size=3):
@@ -225,8 +205,7 @@ def test_servers_that_seem_hung_while_the_reports_of_one_host_time_out_get_the_t
     assert found.title == f"No writes are possible. {LARGE_PACKETS} The cluster has no leader."
     assert found.step.startswith("Test the network of n1 (10.0.0.1) with large packets: from another server")
     for node in sidecars.stories:
-        verdict = sidecars[node].verdict()
-        steps = {each.step for each in (*verdict.problems, *verdict.suspected)}
+        steps = {each.step for each in sidecars[node].active}
         assert steps == {found.step}, "not even n1's sidecar sends the reader to a healthy server"
 
 
@@ -235,7 +214,7 @@ def test_a_handshake_that_is_still_stuck_after_the_repair_blames_no_healthy_serv
     sidecars.deaf, sidecars.evidence = set(), {node: [] for node in sidecars.stories}
     assert LARGE_PACKETS in page(sidecars.run(15), "n2", "no_leader").title
     sidecars.blocked.clear()
-    assert "large packets" not in page(sidecars.run(5), "n2", "no_leader").title
+    assert "large packets" not in page(sidecars.run(50), "n2", "no_leader").title
 
 
 @examples(
@@ -249,8 +228,7 @@ def test_a_handshake_that_is_still_stuck_after_the_repair_blames_no_healthy_serv
 def test_other_hangs_are_not_blamed_on_large_packets(options, api_hangs):
     sidecars = losing_large_packets(**options)
     sidecars.status["n3"] = None if api_hangs else {}
-    verdict = sidecars.run(45)["n2"].verdict()
-    titles = [each.title for each in (*verdict.problems, *verdict.suspected)]
+    titles = [each.title for each in sidecars.run(45)["n2"].active]
     assert titles
     assert not any("large packets" in title for title in titles)
 
@@ -258,11 +236,4 @@ def test_other_hangs_are_not_blamed_on_large_packets(options, api_hangs):
 def test_an_observed_cause_stays_beside_lost_packets():
     sidecars = losing_large_packets(size=5, silent=["n1", "n2"])
     sidecars.dead = {"n5"}
-    assert "n5 is down" in page(sidecars.run(45), "n3", "quorum_at_risk").title
-
-
-def test_a_report_with_an_unknown_check_or_cause_changes_no_text():
-    sidecars = cannot_connect()
-    unknown = ("of_the_future", "", "cant_connect"), ("quorum_at_risk", "", "of_the_future")
-    sidecars.rewrite = lambda report: replace(report, causes=(*report.causes, *unknown))
-    assert page(sidecars.run(30), "n3", "quorum_at_risk").title.endswith(CANT_CONNECT)
+    assert "n5 is down" in next(each.title for each in sidecars.run(45)["n3"].active if each.pages)

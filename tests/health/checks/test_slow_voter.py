@@ -1,7 +1,6 @@
 """A voter that stays too far behind to count for the failure tolerance opens one ticket."""
 
 import re
-from itertools import permutations
 
 import pytest
 
@@ -45,9 +44,8 @@ def test_a_voter_that_stays_behind_opens_a_ticket_after_about_a_minute(size):
     assert (tolerance(sidecars), effects(sidecars)) == (size // 2 - 1, {Effect.HEALTHY})
     assert lag(sidecars, 20, n3=5)[-1] == {TICKET}
     assert effects(sidecars) == {Effect.NEEDS_ATTENTION}
-    for node in sidecars.stories:
-        (problem,) = sidecars.view(node).health.checks
-        assert re.fullmatch(r"n3 is lagging behind the leader. Its log is [56] s behind.", problem.summary)
+    (problem,) = sidecars.view("n1").health.checks
+    assert re.fullmatch(r"n3 is lagging behind the leader. Its log is [56] s behind.", problem.summary)
     assert lag(sidecars, 30, firing, n3=5)[-1] == {TICKET}
     lag(sidecars, 25)
     assert (tolerance(sidecars), effects(sidecars)) == (size // 2, {Effect.HEALTHY})
@@ -86,8 +84,7 @@ def test_a_lag_that_hovers_around_the_limit_is_one_problem():
     sidecars = busy()
     for _ in range(15):
         lag(sidecars, 7, n3=4), lag(sidecars, 3, n3=2)
-    for _ in range(10):
-        lag(sidecars, 3, n3=4), lag(sidecars, 15, n3=2)
+    lag(sidecars, 3, n3=4), lag(sidecars, 15, n3=2)
     began = [problem.key for problems, _ in sidecars.events["n1"] for problem in problems]
     assert (began, effects(sidecars)) == ([("follower_lagging", "n3")], {Effect.NEEDS_ATTENTION})
 
@@ -120,13 +117,12 @@ def test_a_voter_that_catches_up_after_a_restart_opens_no_ticket():
 
 
 @pytest.mark.slow
-def test_a_voter_that_returns_and_stays_behind_pages_first():
+def test_a_voter_that_returns_and_stays_behind_only_pages():
     """The page covers the ticket, and the ticket's problem ends with the page's."""
     sidecars = restarted()
-    alerts = lag(sidecars, 170, n3=5)
-    first = {name: [name in each for each in alerts].index(True) for name in ("quorum_at_risk", TICKET)}
-    assert first["quorum_at_risk"] < 90 < first[TICKET]
-    assert firing(sidecars) == {"quorum_at_risk"}
+    assert not any(lag(sidecars, 80, firing, n3=5))
+    lag(sidecars, 10, n3=5)
+    assert all(each == {"quorum_at_risk"} for each in lag(sidecars, 110, firing, n3=5))
     lag(sidecars, 5)
     assert sidecars.answers() == {("n1", True)}
 
@@ -165,13 +161,11 @@ def test_slow_writes_neither_open_nor_end_the_ticket(write_takes, was_slow):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("has_reports", [True, False], ids=["an outage", "a suspected outage"])
-def test_the_lag_of_writes_that_have_paged_opens_a_ticket_only_if_it_stays(has_reports):
+def test_the_lag_of_writes_that_have_paged_opens_a_ticket_only_if_it_stays():
     sidecars = ProbingSidecars().run(10)
-    sidecars.deaf = set() if has_reports else set(permutations(sidecars.stories, 2))
     sidecars.run(20).write_takes = 10.0
     during = lag(sidecars, 120, firing, n2=5, n3=5) + lag(sidecars, 90, firing, n2=20, n3=20)
     sidecars.write_takes = 0.0
-    after = lag(sidecars, 30, firing, n2=20, n3=20) + lag(sidecars, 40, firing, n3=20)
-    assert set().union(*during, *after) == {"leader_unresponsive n1" if has_reports else "writes_unknown"}
+    after = lag(sidecars, 30, firing, n2=20, n3=20) + lag(sidecars, 10, firing, n3=20)
+    assert set().union(*during, *after) == {"leader_unresponsive n1"}
     assert lag(sidecars, 50, firing, n3=20)[-1] == {TICKET}

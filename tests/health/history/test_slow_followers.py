@@ -32,8 +32,8 @@ class Cluster:
         return self
 
     @property
-    def slow_since(self):
-        return self.followers.slow_since("n3")
+    def is_slow(self):
+        return self.followers.is_slow("n3")
 
     @property
     def lag(self):
@@ -45,17 +45,15 @@ def _answers(monkeypatch):
     monkeypatch.setattr(slow_followers, "has_answered", lambda member, now: member.answers and now > 0)
 
 
-def test_a_follower_is_slow_while_it_is_behind_and_was_for_half_of_the_window():
+def test_a_follower_is_slow_if_it_was_behind_for_half_of_the_window():
     cluster = Cluster().play(10, 0).play(74, 4)
-    assert cluster.slow_since is None
-    assert cluster.play(1, 4).slow_since == 11
-    assert cluster.play(1, 3).slow_since is None
-    assert cluster.play(1, 4).slow_since == 11
+    assert not cluster.is_slow
+    assert cluster.play(1, 4).is_slow
 
 
 def test_only_the_last_two_and_a_half_minutes_count():
-    assert Cluster().play(50, 4).play(70, 0).play(30, 4).slow_since == 1
-    assert Cluster().play(50, 4).play(80, 0).play(50, 4).slow_since is None
+    assert Cluster().play(50, 4).play(70, 0).play(30, 4).is_slow
+    assert not Cluster().play(50, 4).play(80, 0).play(50, 4).is_slow
 
 
 def test_the_recent_lag_is_the_largest_of_twenty_seconds():
@@ -65,7 +63,7 @@ def test_the_recent_lag_is_the_largest_of_twenty_seconds():
 
 def test_slow_writes_and_a_log_that_stands_still_explain_a_lag():
     for cluster in (Cluster().play(100, 4, writes_are_slow=True), Cluster().play(100, 4, grows=False)):
-        assert (cluster.slow_since, cluster.lag) == (None, 4)
+        assert (cluster.is_slow, cluster.lag) == (False, 4)
 
 
 def test_a_follower_that_does_not_answer_has_no_lag():
@@ -77,8 +75,8 @@ def test_a_follower_that_does_not_answer_has_no_lag():
 def test_a_follower_that_returns_has_its_time_to_catch_up():
     cluster = Cluster()
     cluster.returning = {"n3": 0}
-    assert cluster.play(149, 4).slow_since is None
-    assert cluster.play(1, 4).slow_since == 76
+    assert not cluster.play(149, 4).is_slow
+    assert cluster.play(1, 4).is_slow
 
 
 def test_a_follower_that_has_returned_and_caught_up_starts_afresh():

@@ -141,44 +141,13 @@ def test_a_voter_that_returns_with_a_bad_certificate_and_no_leader_is_not_catchi
         assert list(story.series) == [("quorum_at_risk", "")]
 
 
-@pytest.mark.parametrize(("system", "absence"), [("vault", "catching_up"), ("nomad", "not_following")])
-def test_a_certificate_that_raft_does_not_use_leaves_a_voter_its_time_to_catch_up(system, absence):
-    sidecars = Sidecars(writes=True)
-    sidecars.dead = {"n3"}
-    sidecars.run(2).dead, sidecars.not_following = set(), {"n3"}
-    for name, story in sidecars.stories.items():
-        sign = Sign.OTHER_CA if name == "n3" else None
-        story.sidecar = SidecarStatus(profile=profile_of(system), api_sign=sign)
-    sidecars.status["n3"], sidecars.evidence["n3"] = None, [NodeStatus(role=Role.CANDIDATE, heartbeats=False)]
-    assert sidecars.run(40)["n1"].health.findings.absent == {"n3": absence}
-
-
-NO_SOURCE = (("source_down", "n3"),)
-
-
-@examples(
-    "says, opens_ticket",
-    {
-        "its ticket fires": ({"api_down": True, "checks": NO_SOURCE}, False),
-        "its ticket is pending": ({"api_down": True, "assessment": Assessment(confirming=NO_SOURCE)}, False),
-        "its check is disabled": ({"api_down": True}, True),
-        "its ticket is about another source": ({"checks": NO_SOURCE}, True),
-    },
-)
-def test_a_sidecar_without_its_api_is_not_blamed_on_the_settings_of_the_others(says, opens_ticket):
-    story, others = Story(), (leading(), probe("n1"), probe("n2"))
-    story.run(65, *others, probe("n3", Outcome.BAD_ANSWER), Report("n3", (), **says))
-    assert ("state_unknown n1" in story.names()) is opens_ticket
-    assert story.verdict().status != "ok"
-
-
 def test_a_name_that_does_not_resolve_is_named_with_the_host_that_asked():
     sidecars = Sidecars()
     sidecars.blocked = {("n2", "n1"): unresolved}
     assert agreed(sidecars.run(25)) == {}
     assert agreed(sidecars.run(50)) == {"peer_unreachable": "unresolved"}
-    assert {verdict.problems[0].detail for verdict in sidecars.verdicts()} == {
-        "10.0.0.1 does not resolve on n2."
+    assert {verdict.problems[0].text for verdict in sidecars.verdicts()} == {
+        "10.0.0.1 does not resolve on n2. Writes still work."
     }
     sidecars.blocked = {}
     assert sidecars.run(5).statuses() == {"ok"}
@@ -225,8 +194,7 @@ def test_a_full_disk_of_one_of_five_voters_is_one_ticket(effect):
 def test_an_expired_certificate_of_the_leader_is_one_page():
     sidecars = Sidecars()
     sidecars["n1"].sidecar = SidecarStatus(profile=VAULT, api_sign=Sign.EXPIRED)
-    health = sidecars.run(65)["n1"].health
-    assert {check for check, _ in health.ledger.open} == {"leader_unresponsive", "certificate_expiring"}
+    assert causes(sidecars.run(65)["n1"]).keys() == {"leader_unresponsive", "certificate_expiring"}
     assert alerts(sidecars) == {("leader_unresponsive", "n1")}
 
 
@@ -236,7 +204,7 @@ def test_a_raft_port_that_ignores_its_own_host_accepts_no_new_connections():
     for waiting in range(1, 55):
         own = replace(unanswered("n1"), kind=ProbeKind.TLS, waiting=waiting)
         story.run(story.now + 1, leading(), own, probe("n2"), probe("n3"))
-    assert causes(story) == {"peer_unreachable": "no_new_connections"}
+    assert causes(story) == {"leader_unresponsive": "no_new_connections"}
 
 
 def test_a_raft_port_that_waits_for_a_lost_handshake_is_no_second_problem():
@@ -314,9 +282,8 @@ def returns(story, seconds, *, ahead, log):
     for second in range(seconds):
         index = {"last_log_index": ahead + second}
         n3 = probe("n3", last_log_index=log(second))
-        story.run(
-            story.now + 1, leading(snapshot_index=1, **index), probe("n1", **index), probe("n2", **index), n3
-        )
+        node = leading(snapshot_index=1, commit_index=ahead + second, **index)
+        story.run(story.now + 1, node, probe("n1", **index), probe("n2", **index), n3)
         seen.append(causes(story).get("quorum_at_risk"))
     return list(dict.fromkeys(seen))
 
@@ -326,7 +293,7 @@ def after_a_crash():
     returns(story, 5, ahead=10, log=lambda second: 10 + second)
     story.run(
         30,
-        leading(last_log_index=400),
+        leading(last_log_index=400, commit_index=400),
         probe("n1", last_log_index=400),
         probe("n2", last_log_index=400),
         refused("n3"),
@@ -334,30 +301,33 @@ def after_a_crash():
     return story
 
 
-def test_the_record_of_a_page_keeps_its_cause_until_the_member_has_caught_up():
+def test_a_page_lasts_until_the_member_has_caught_up():
     story = after_a_crash()
     assert returns(story, 50, ahead=99_000, log=lambda second: 14 if second < 40 else 99_000 + second) == [
-        "refused",
+        "snapshot",
         None,
     ]
     page = story.series["quorum_at_risk", ""]
     assert page.has_ended
-    assert page.problem.summary.startswith("n3 is down.")
     assert page.problem.title.endswith("n3 is probably installing a snapshot.")
 
 
 @pytest.mark.slow
 @examples(
-    "ahead, log, cause",
+    "ahead, log, in_turn",
     {
-        "a hung disk": (500, lambda _: 14, "behind"),
-        "a hung disk in a busy cluster": (99_000, lambda _: 14, "behind"),
-        "a slow disk": (500, lambda second: 14 + second // 15, "behind"),
-        "one snapshot after the other": (5000, lambda second: 14 + 100 * (second // 15), "snapshot_loop"),
+        "a hung disk": (500, lambda _: 14, ["behind"]),
+        "a hung disk in a busy cluster": (99_000, lambda _: 14, ["snapshot", "behind"]),
+        "a slow disk": (500, lambda second: 14 + second // 15, ["behind"]),
+        "one snapshot after the other": (
+            5000,
+            lambda second: 14 + 100 * (second // 15),
+            ["behind", "snapshot", "snapshot_loop"],
+        ),
     },
 )
-def test_a_snapshot_loop_needs_a_completed_transfer(ahead, log, cause):
-    assert returns(after_a_crash(), 100, ahead=ahead, log=log) == ["refused", cause]
+def test_a_snapshot_loop_needs_a_completed_transfer(ahead, log, in_turn):
+    assert returns(after_a_crash(), 100, ahead=ahead, log=log) == in_turn
 
 
 @pytest.mark.slow
@@ -372,11 +342,10 @@ def test_a_member_without_a_sign_of_a_snapshot_may_restart_after_its_time_to_cat
     assert sidecars.run(45).advice("n1", "n3").safe is is_safe
 
 
-def test_a_new_cause_replaces_the_confirmed_one_after_it_has_lasted():
+def test_a_new_cause_replaces_the_earlier_one_at_each_sidecar():
     sidecars = Sidecars()
     sidecars.dead = {"n3"}
     sidecars.run(20)["n3"].sidecar = SidecarStatus(api_sign=Sign.REMOVED)
-    assert set(agreed(sidecars.run(9)).values()) == {"refused"}
     assert set(agreed(sidecars.run(3)).values()) == {"removed"}
 
 
@@ -408,7 +377,7 @@ def test_only_steady_growth_predicts_a_full_disk(used, warns):
 def test_a_member_that_moved_is_not_said_to_be_behind():
     story = after_a_crash()
     story.take(ServerOpinion(moved=(("n3", "10.0.0.9:7000"),)))
-    assert returns(story, 30, ahead=500, log=lambda _: 14) == ["refused", "moved"]
+    assert returns(story, 30, ahead=500, log=lambda _: 14) == ["moved"]
 
 
 def test_the_removal_of_a_replaced_member_ends_its_alerts_at_a_new_sidecar_too():
@@ -437,7 +406,7 @@ def test_a_voter_that_nothing_sees_is_missing_if_the_leader_gets_no_statistics_f
     assert ("quorum_at_risk" in story.names()) is not is_reached
     if is_reached:
         (ticket,) = story.verdict().problems
-        assert "The failure tolerance may be 0." in ticket.text
+        assert ticket.text == "The state of n3 is unknown. Writes still work."
 
 
 @pytest.mark.parametrize(("of_raft", "of_api"), [(5 * 3600, 12 * 86400), (12 * 86400, 5 * 3600)])
@@ -452,4 +421,4 @@ def test_of_two_certificates_the_ticket_names_the_one_that_expires_first(of_raft
 
 def test_a_log_that_grows_by_less_than_a_batch_at_a_time_is_no_snapshot_loop():
     causes_in_turn = returns(after_a_crash(), 100, ahead=5000, log=lambda second: 14 + 60 * (second // 15))
-    assert causes_in_turn == ["refused", "behind"]
+    assert causes_in_turn == ["behind"]
