@@ -182,7 +182,7 @@ def test_an_outage_stays_blocked_when_its_only_witness_stops():
     health = sidecars.run(30).view("n2").health
     (problem,) = health.checks
     assert (health.effect, problem.unverified) == ("writes_blocked", False)
-    assert problem.title.startswith("Writes hang.")
+    assert problem.title.startswith("Writes are blocked.")
 
 
 @pytest.mark.parametrize("seconds", [6, 45])
@@ -232,7 +232,7 @@ def test_a_power_failure_has_one_start_although_the_hosts_return_sealed():
         assert (outage.since_seconds, health.failed_writes.since_seconds) == pytest.approx((140, 140), abs=3)
         assert not any(each.check in {"quorum_lost", "no_leader"} for each in health.ending)
     sidecars.dead, sidecars.leader, sidecars.evidence = set(), "n2", {node: [] for node in sidecars.stories}
-    assert sidecars.run(20).outages() == [pytest.approx((30, 170), abs=1)]
+    assert sidecars.run(20).outages() == [pytest.approx((32, 171), abs=1)]
     meters = [sidecars[node].health.writes.blocked_seconds for node in ("n1", "n2")]
     assert meters == pytest.approx([40, 140], abs=2)
 

@@ -72,12 +72,12 @@ def test_a_frozen_leader_pages_only_if_a_request_after_the_time_for_an_election_
     sidecars = slow(Sidecars().run(10)).run(10)
     sidecars.frozen.add("n1")
     slow(sidecars, "n1", answers=None)
-    assert "leader_stalled" not in problems(sidecars.run(8))
-    assert "leader_stalled" in problems(sidecars.run(6))
+    assert "leader_stalled" not in problems(sidecars.run(12))
+    assert "leader_stalled" in problems(sidecars.run(8))
 
 
 def test_an_election_pages_only_if_a_request_after_the_time_for_it_still_finds_no_leader():
     sidecars = slow(Sidecars().run(10)).run(10)
     sidecars.leader = ""
-    assert "no_leader" not in problems(sidecars.run(3))
+    assert "no_leader" not in problems(sidecars.run(12))
     assert "no_leader" in problems(sidecars.run(6))

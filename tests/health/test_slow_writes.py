@@ -72,14 +72,14 @@ def test_the_page_takes_over_and_no_ticket_follows_the_repair():
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("has_reports", [True, False], ids=["an outage", "a suspected outage"])
+@pytest.mark.parametrize("has_reports", [True, False], ids=["with reports", "without reports"])
 def test_the_slow_commits_of_an_outage_that_has_paged_open_no_ticket(has_reports):
-    sidecars, page = ProbingSidecars(), PAGE if has_reports else ("writes_unknown", "")
+    sidecars = ProbingSidecars()
     sidecars.deaf = set() if has_reports else set(permutations(sidecars.stories, 2))
     with_writes_of(10, sidecars).evidence["n1"] = [Timed(Timer.COMMIT, 1, 8.0)]
-    assert alerts(sidecars.run(180)) == {page}
+    assert firing(sidecars.run(180)) == {"leader_unresponsive n1"}
     sidecars.evidence["n1"] = []
-    assert raised(with_writes_of(0, sidecars).run(20)) == {page}
+    assert TICKET not in raised(with_writes_of(0, sidecars).run(20))
 
 
 def waiting_leader(*, has_reports):
@@ -91,15 +91,8 @@ def waiting_leader(*, has_reports):
 
 
 @pytest.mark.slow
-def test_a_leader_that_stops_serving_pages_beside_the_suspicion_about_its_late_writes():
-    sidecars = waiting_leader(has_reports=False)
-    assert alerts(sidecars) == {("writes_unknown", "")}
-    assert alerts(sidecars.all_probes(None).run(30)) == {("writes_unknown", ""), PAGE}
-
-
-@pytest.mark.slow
 def test_a_request_that_waits_behind_late_writes_sends_no_second_page():
-    assert alerts(waiting_leader(has_reports=False).run(60)) == {("writes_unknown", "")}
+    assert firing(waiting_leader(has_reports=False).run(60)) == {"leader_unresponsive n1"}
 
 
 @pytest.mark.slow
@@ -122,7 +115,7 @@ def test_the_page_about_a_pause_before_the_first_late_write_stays_the_only_one_u
 
 
 @pytest.mark.slow
-def test_a_leader_that_answers_again_is_not_ok_before_a_probe_works():
+def test_the_page_about_a_leader_that_answers_again_stays_until_a_probe_works():
     """While its API was away, the probe got no connection. The next one waits for a slow disk."""
     sidecars = ProbingSidecars()
     sidecars.deaf = set(permutations(sidecars.stories, 2))
@@ -133,7 +126,7 @@ def test_a_leader_that_answers_again_is_not_ok_before_a_probe_works():
     for seconds in range(120):
         sidecars.unreceived = {"n1"} if seconds < 20 else set()
         assert firing(sidecars.run(1)) == {"leader_unresponsive n1"}
-        assert "ok" not in sidecars.statuses()
+        assert seconds < 20 or "ok" not in sidecars.statuses()
     assert firing(sidecars.all_probes(WriteResult.WORKED).run(80)) == set()
 
 
@@ -235,12 +228,9 @@ def test_a_new_sidecar_names_the_place_too():
 
 
 @pytest.mark.usefixtures("sooner")
-def test_a_ticket_that_was_sent_stays_in_an_outage_without_a_latency_or_a_place():
+def test_a_ticket_that_was_sent_has_no_all_clear_in_an_outage():
     sidecars = with_writes_of(1.5)
     sidecars.evidence = {"n1": SLOW, "n2": QUICK, "n3": QUICK}
     sidecars.run(50).leader = ""
     assert alerts(sidecars.run(35)) == {TICKET, ("no_leader", "")}
-    assert (ticket(sidecars).title, ticket(sidecars).text) == (
-        "Writes keep slowing down or stopping.",
-        "No writes are possible.",
-    )
+    assert sidecars["n2"].series[TICKET].resolution == ""

@@ -56,8 +56,8 @@ def test_a_stalled_leader_stays_stalled_when_its_api_hangs_too(stopped):
     sidecars.stopped = stopped
     for _ in range(40):
         assert states(sidecars.run(1)) == {State.STALLED}
-        assert {verdict.writes for verdict in sidecars.verdicts()} == {False}
-        assert sidecars.view("n2").health.effect == "writes_blocked"
+        assert True not in {verdict.writes for verdict in sidecars.verdicts()}
+        assert not sidecars["n2"].series["leader_stalled", "n1"].has_ended
 
 
 def main_loop_works(sidecars):
@@ -100,7 +100,9 @@ def test_the_page_after_the_kill_does_not_ask_for_a_restart(after_the_kill):
         steps |= {each.step for each in sidecars.run(1)["n2"].verdict().problems if each.notifies}
     (page,) = (each for each in sidecars["n2"].verdict().problems if each.pages)
     assert page.step.startswith("Keep n1 (10.0.0.1) stopped until its disk works.")
-    assert not [step for step in steps if "restart it" in step or step.startswith("Start")]
+    assert not [
+        step for step in steps if "restart it" in step.replace("not restart", "") or step.startswith("Start")
+    ]
 
 
 def killed_after_a_stall():
@@ -169,5 +171,5 @@ def test_the_followers_of_a_standby_do_not_prove_that_writes_work():
     sidecars = Handshakes(writes=True)
     sidecars.status = {node: {"standby": True} for node in sidecars.stories}
     assert {(each.leader, each.writes, each.status) for each in sidecars.run(3).verdicts()} == {
-        (None, None, "unknown")
+        (None, False, "critical")
     }

@@ -38,11 +38,6 @@ NO_ELECTION_OR_AUDIT: Final = Cause(
     'check the audit devices. A server that logs "not part of stable configuration" has a wrong node_id or '
     "peers.json: start all other voters.",
 )
-SHORT_LIVED: Final = Cause(
-    "short_lived",
-    f"{_SEE_LOGS} Then check for overload, and check the disks and the network.",
-    "New leaders last only seconds.",
-)
 AT_LOOPBACK: Final = Cause(
     "loopback_in_configuration",
     "Each new leader reaches itself at that address, and steps down. Restarts do not help. Give all voters a "

@@ -43,8 +43,8 @@ class ClusterMoment(NamedTuple):
 
     @property
     def is_only_sidecar(self) -> bool:
-        """Whether the log has the observations of only one sidecar."""
-        return len(self.witnesses.row) == 1
+        """Whether the log has the observations of only one sidecar. One without members can't know that."""
+        return len(self.witnesses.row) == 1 and bool(self.witnesses.voters)
 
     @property
     def is_alone(self) -> bool:
@@ -59,7 +59,7 @@ class ClusterMoment(NamedTuple):
     @property
     def lacks_probes(self) -> bool:
         """Whether the write probe is on, but has no result at any sidecar."""
-        return not self.probes and any(sign == "probe_refused" for _, sign in self.witnesses.signs)
+        return not self.probes and bool(self.witnesses.showing(Symptom.PROBE_REFUSED))
 
     @property
     def is_in_doubt(self) -> bool:
@@ -76,14 +76,14 @@ class ClusterMoment(NamedTuple):
 
     def is_unheard(self, peer: str) -> bool:
         """Return whether a member's sidecar has had no sign of work from it, so that it may hang."""
-        return (peer, "unheard") in self.witnesses.signs
+        return (peer, Symptom.UNHEARD) in self.witnesses.signs
 
 
 def assess(row: Row) -> ClusterMoment:
     """Return what the observations of one second say."""
     witnesses = Witnesses(row)
     sights = {peer: sight_of(peer, witnesses) for peer in witnesses.members}
-    sights |= dict.fromkeys(_still_follow(witnesses, sights), Sight.WELL)
+    sights |= _still_follow(witnesses, sights)
     sights |= dict.fromkeys(_still_stalled(witnesses, sights), Sight.STALLED)
     leader, links = leader_of(witnesses, sights), failed_links(witnesses, sights)
     if leader == "":
@@ -97,16 +97,20 @@ def assess(row: Row) -> ClusterMoment:
     )
 
 
-def _still_follow(witnesses: Witnesses, sights: Mapping[str, Sight]) -> list[str]:
+def _still_follow(witnesses: Witnesses, sights: Mapping[str, Sight]) -> dict[str, Sight]:
     """Return the silent members that the leader must still reach, because it would step down otherwise.
 
     A new firewall has then stopped the probes and the reports, and spares the connections that are open.
+    If no probe shows such a firewall, it is unknown which of the members run.
     """
     silent = [peer for peer, sight in sights.items() if sight in {Sight.GONE, Sight.UNREACHABLE}]
     leads = any(
         seen.leader == node and sights.get(node) is Sight.WELL for node, seen in witnesses.seen.items()
     )
-    return silent if leads and not can_elect(witnesses.voters, set(silent)) else []
+    if not leads or can_elect(witnesses.voters, set(silent)):
+        return {}
+    blocked = {peer for peer in silent for view in witnesses.views_of(peer).values() if view.refuses_probes}
+    return {peer: Sight.WELL if peer in blocked else Sight.UNKNOWN for peer in silent}
 
 
 def _still_stalled(witnesses: Witnesses, sights: Mapping[str, Sight]) -> list[str]:
@@ -115,7 +119,7 @@ def _still_stalled(witnesses: Witnesses, sights: Mapping[str, Sight]) -> list[st
         peer
         for peer, sight in sights.items()
         if sight is Sight.WELL
-        and (peer, "unheard") in witnesses.signs
+        and (peer, Symptom.UNHEARD) in witnesses.signs
         and any(view.sight is Sight.STALLED for view in witnesses.views_of(peer).values())
     ]
 

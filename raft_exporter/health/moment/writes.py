@@ -132,14 +132,13 @@ def _at_leader(witnesses: Witnesses, leader: str, probes: Mapping[str, Probe]) -
 
 
 def _most_cannot_forward(witnesses: Witnesses, leader: str | None, serving: list[str]) -> bool:
-    """Return whether requests fail at half of the voters that answer their clients.
+    """Return whether requests fail at as many voters as they may work at.
 
     A follower that stops, or whose sidecar or API goes silent, does not repair the others.
     """
-    blind = witnesses.showing(Symptom.API_LOST)
-    followers = [peer for peer in serving if peer != leader and peer not in blind]
-    failing = sum(witnesses.last_showed(peer, Sign.REQUESTS_FAIL) for peer in followers)
-    return failing > 0 and 2 * failing >= len(followers) + (leader in serving)
+    failing = {peer for peer in serving if peer != leader and witnesses.last_showed(peer, Sign.REQUESTS_FAIL)}
+    blind = {node for node, seen in witnesses.seen.items() if node != leader and seen.leader is None}
+    return bool(failing) and len(failing) >= len(set(serving) - failing - blind)
 
 
 def _on_the_way(witnesses: Witnesses, leader: str, links: LinkDiagnosis) -> Obstacle | None:
@@ -192,7 +191,7 @@ def _unmeasured(witnesses: Witnesses, leader: str | None) -> WriteStatus:
     if witnesses.showing(Symptom.COMMITS):
         return WriteStatus(Work.GOOD)
     if leader in {None, UNNAMED}:
-        if blind and not leader:
+        if not leader and (blind or any(sign == "leader_lost" for _, sign in witnesses.signs)):
             return WriteStatus(Work.UNKNOWN, Obstacle.LEADER_UNSEEN)
         return WriteStatus(Work.GOOD, is_assumed=True)
     is_watched = leader in witnesses.seen and leader not in blind

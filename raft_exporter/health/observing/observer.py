@@ -4,6 +4,7 @@ from collections.abc import Iterator
 from typing import Final
 
 from raft_exporter.cluster.evidence import Role, Sign, WriteProbeState, WriteResult
+from raft_exporter.cluster.node import LATE_VALID
 from raft_exporter.cluster.observation import (
     UNNAMED,
     ObservedSettings,
@@ -41,6 +42,8 @@ def observe(inputs: CheckInput, own: str) -> SidecarObservation:
     if sidecar.introduction.is_muted:  # without its node's id, a sidecar gets no overrides
         overridden.add(own)
     quick = sidecar.limits.slow_write if leader == own else sidecar.limits.slow_forwarded_write
+    # A late answer of the API can still name the former leader, long after an election.
+    lateness = LATE_VALID if state.node.is_late else 0.0
     cause = why_blind(inputs).cause
     return SidecarObservation(
         members=member_views(inputs) if state.knows_members and not is_outside else frozendict(),
@@ -52,7 +55,7 @@ def observe(inputs: CheckInput, own: str) -> SidecarObservation:
         overridden=frozenset(overridden),
         in_maintenance=in_maintenance(state, inputs.now),
         settings=ObservedSettings(
-            state.thresholds.no_leader_after,
+            state.thresholds.no_leader_after + lateness,
             state.thresholds.join_grace,
             sidecar.restart_time,
             sidecar.profile.has_seal,
@@ -94,7 +97,8 @@ def _own_symptoms(inputs: CheckInput, own: str) -> Iterator[SignAt]:
     stores = state.own is not None and stores_entries(state.own, inputs.trends.log, now)
     waiting = (status.last_log_index or 0) - status.commit_index if status and status.commit_index else 0
     answers_late = node.is_late and state.node_up(now)
-    probe, committed_at = sidecar.write_probe, min(node.committed_at, node.applied_at)
+    probe = sidecar.write_probe
+    progressed_at = max(node.committed_at, node.settled_at)
     symptoms = {
         Symptom.COMMITS: _has_committed(inputs),
         Symptom.SEALED: is_sealed,
@@ -102,13 +106,15 @@ def _own_symptoms(inputs: CheckInput, own: str) -> Iterator[SignAt]:
         Symptom.API_LOST: (state.is_api_down and not answers_late) or bool(sidecar.refused_token),
         Symptom.NOT_FOLLOWING: inputs.voter_input.is_leaderless and not stores,
         Symptom.NOT_SERVING: _is_not_serving(inputs),
-        Symptom.NOT_COMMITTING: leads and waiting > 0 and now - node.committed_at >= STUCK_AFTER,
+        Symptom.NOT_COMMITTING: leads and waiting > 0 and now - progressed_at >= STUCK_AFTER,
         Symptom.NOT_APPLYING: stuck_since is not None and now - stuck_since >= STUCK_AFTER,
         Symptom.SLOW_COMMITS: leads and bool(inputs.trends.slow_commits),
         Symptom.FULL_DISK: sidecar.disk_is_full,
         Symptom.CANNOT_FORWARD: state.recent_opinion(now).cannot_forward,
-        "probe_refused": probe is not None and probe.result is WriteResult.CANT_TELL,
-        "unheard": state.own is not None and max(state.own.main_loop_heard_at, committed_at) == NEVER,
+        Symptom.PROBE_REFUSED: probe is not None and probe.result is WriteResult.CANT_TELL,
+        Symptom.UNHEARD: _is_unheard(inputs),
+        "leader_lost": _leader(inputs) is None and node.leader_reported_at > NEVER,
+        Symptom.JUST_WOKEN: state.has_just_woken(now),
     }
     return ((own, symptom) for symptom, is_seen in symptoms.items() if is_seen)
 
@@ -119,6 +125,13 @@ def _has_committed(inputs: CheckInput) -> bool:
     if status is not None and status.commit_age is not None:
         return status.commit_age < COMMIT_COUNTS
     return inputs.now - min(node.committed_at, node.applied_at) < COMMIT_COUNTS
+
+
+def _is_unheard(inputs: CheckInput) -> bool:
+    state, node = inputs.state, inputs.state.node
+    if state.own is None:
+        return False
+    return max(state.own.main_loop_heard_at, min(node.committed_at, node.applied_at)) < state.started_at
 
 
 def _is_not_serving(inputs: CheckInput) -> bool:

@@ -50,7 +50,8 @@ def _slow_writes(moment: ClusterMoment, past: Past, since: float) -> Iterator[Pr
     if is_unsteady or slow.total >= _STILL_SLOW_FOR or commits:
         is_steady = (slow.total >= _SLOW_FOR and slow.calm < TICKET_WAIT) or commits >= COMMITS_SLOW_FOR
         is_due = is_steady or (is_unsteady and bad.calm < TICKET_WAIT)
-        since, cause = min(bad.start, past.now - commits), None if is_steady else UNSTEADY
+        since = min(bad.start, past.now - commits)
+        cause = UNSTEADY if is_unsteady and not is_steady else None
         yield PresentProblem(
             "slow writes", COMMIT_SLOW, Gravity.WORK, since, 0 if is_due else inf, cause=cause
         )

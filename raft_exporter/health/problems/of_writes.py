@@ -166,7 +166,7 @@ def _keep_pausing(moment: ClusterMoment, past: Past, since: float) -> bool:
     """
     pauses = past.of(Topic.INTERRUPTED).at_least(CONFIRMED).earlier(NOTICED_AFTER).last(300).since(since)
     needed = min(len(moment.witnesses.voters), _MOST_RESTARTS) + 2
-    if pauses.calm >= BETWEEN_OUTAGES or _count(pauses, past) < needed:
+    if pauses.calm >= HELD or _count(pauses, past) < needed:
         return False
     longest = max(pauses.lengths)
     return 4 * (pauses.total - longest) >= pauses.end - pauses.start - longest

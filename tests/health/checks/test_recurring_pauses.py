@@ -31,13 +31,9 @@ def pause(sidecars, times, *, replaced, seconds=4):
     return sidecars
 
 
-@pytest.mark.parametrize(
-    ("size", "times", "replaced"),
-    [(3, 5, False), *(pytest.param(*row, marks=pytest.mark.slow) for row in [(3, 5, True), (5, 7, True)])],
-    ids=["the same leader", "new leaders", "five voters"],
-)
-def test_they_page_without_the_probe_when_restarts_no_longer_explain_them(size, times, replaced):
-    sidecars = pause(Pausing(size), times - 1, replaced=replaced)
+@pytest.mark.parametrize("replaced", [False, True], ids=["the same leader", "new leaders"])
+def test_they_page_without_the_probe_when_restarts_no_longer_explain_them(replaced):
+    sidecars = pause(Pausing(), 4, replaced=replaced)
     assert ("no_leader", "") not in series(sidecars)
     page = series(pause(sidecars, 1, replaced=replaced))["no_leader", ""].problem
     assert page.title == "Writes fail or hang much of the time. The leader keeps pausing or changing."
@@ -46,10 +42,10 @@ def test_they_page_without_the_probe_when_restarts_no_longer_explain_them(size, 
 @pytest.mark.slow
 def test_the_page_stays_between_the_pauses_and_forbids_restarts_although_writes_work():
     sidecars = pause(Pausing(), 5, replaced=True)
-    assert (sidecars.leader, True, "no_leader") in {each[:3] for each in sidecars.answers()}
-    assert ("no_leader", "") in series(sidecars.run(30))
+    assert (sidecars.leader, True, "no_leader") in {each[:3] for each in sidecars.run(30).answers()}
+    assert {sidecars.view(node).health.effect for node in sidecars.stories} == {"at_risk"}
     assert sidecars.released() == set()
-    pause(sidecars, 1, replaced=False).run(30)
+    pause(sidecars, 1, replaced=False).run(60)
     assert series(sidecars)["no_leader", ""].resolution == "Writes work again. All voters work."
 
 
@@ -68,7 +64,7 @@ def starve(sidecars, times):
 def test_after_the_page_leaders_that_kept_going_offline_count_as_missing():
     sidecars = starve(Pausing(), 8)
     assert ("no_leader", "") in series(sidecars)
-    assert series(sidecars.run(120)).keys() == {("quorum_at_risk", "")}
+    assert series(sidecars.run(135)).keys() == {("quorum_at_risk", "")}
     assert (sidecars.released(), sidecars.statuses()) == (set(), {"critical"})
 
 

@@ -43,32 +43,29 @@ class Timeline:
 
 
 @examples(
-    "minutes, seconds, fault, sent",
+    "times, seconds, fault, sent",
     {
-        "a few short outages": (7, 17, FAILS, set()),
-        "three bad minutes": (10, 17, FAILS, {TICKET}),
-        "under five blocked minutes": (12, 17, FAILS, {TICKET}),
-        "five blocked minutes": (13, 17, FAILS, {TICKET, PAGE}),
-        "little of each minute": (30, 6, FAILS, set()),
+        "a few short outages": (6, 27, FAILS, set()),
+        "three bad minutes": (7, 27, FAILS, {TICKET}),
+        "under five blocked minutes": (8, 27, FAILS, {TICKET}),
+        "five blocked minutes": (9, 27, FAILS, {TICKET, PAGE}),
+        "little of the time": (20, 12, FAILS, set()),
         "slow": (20, 25, SLOW, {TICKET}),
     },
 )
-def test_three_bad_minutes_of_fifteen_are_a_ticket_and_five_blocked_ones_a_page(
-    minutes, seconds, fault, sent
-):
-    assert Timeline().play((seconds, fault), (60 - seconds, QUICK), times=minutes).sent.keys() == sent
+def test_three_bad_minutes_of_fifteen_are_a_ticket_and_five_blocked_ones_a_page(times, seconds, fault, sent):
+    assert Timeline().play((seconds, fault), (90 - seconds, QUICK), times=times).sent.keys() == sent
 
 
-def test_the_page_ends_after_two_calm_minutes_and_the_ticket_after_five():
-    timeline = Timeline().play((43, QUICK), (17, FAILS), times=14)
-    assert timeline.play((119, QUICK)).open == {TICKET, PAGE}
-    assert timeline.play((1, QUICK)).open == {TICKET}
-    assert timeline.play((179, QUICK)).open == {TICKET}
+@pytest.mark.parametrize(("outages", "alert", "calm"), [(10, PAGE, 120), (7, TICKET, 300)])
+def test_the_page_ends_after_two_calm_minutes_and_the_ticket_after_five(outages, alert, calm):
+    timeline = Timeline().play((63, QUICK), (27, FAILS), times=outages)
+    assert timeline.play((calm - 1, QUICK)).open == {alert}
     assert timeline.play((1, QUICK)).open == set()
 
 
 def test_the_time_of_an_outage_that_has_paged_does_not_count():
-    assert Timeline().play((400, FAILS), (100, QUICK), (10, FAILS)).sent == {"leader_unresponsive": 34}
+    assert Timeline().play((400, FAILS), (100, QUICK), (10, FAILS)).sent == {"leader_unresponsive": 36}
 
 
 @pytest.mark.parametrize(("voters", "pauses"), [(1, 3), (3, 5), (4, 6), (5, 7), (9, 7)])
@@ -84,7 +81,7 @@ def test_pauses_page_when_a_rolling_restart_no_longer_explains_them(voters, paus
     {"little of the time": (3, 20, 20), "too short to count": (1, 12, 50), "far apart": (25, 70, 6)},
 )
 def test_other_pauses_do_not_page(paused, working, times):
-    assert PAGE not in Timeline().play((paused, FAILS), (working, QUICK), times=times).sent
+    assert PAGE not in Timeline().play((paused, WAITING), (working, QUICK), times=times).sent
 
 
 @examples(
