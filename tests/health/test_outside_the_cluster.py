@@ -87,7 +87,7 @@ def test_the_sidecar_of_a_removed_server_does_not_judge_the_cluster_by_its_last_
     sidecars.evidence["n2"] = sidecars.evidence["n1"]
     health = sidecars.run(30).view("n4").health
     assert (health.effect, health.unknown) == ("unknown", REMOVED)
-    assert sidecars["n4"].series.keys() == {("node_removed", "n4")}
+    assert not sidecars["n4"].series
 
 
 def test_the_sidecar_of_a_removed_server_allows_no_restart_of_a_member():

@@ -2,7 +2,9 @@
 
 import pytest
 
+from raft_exporter.cluster.evidence import Configuration
 from raft_exporter.views.wording import sentence
+from tests.cluster.story import N1, N2
 from tests.health.sidecars import Sidecars
 from tests.storage.sidecar import Sidecar
 
@@ -47,3 +49,13 @@ def test_each_sidecar_shows_a_maintenance_and_its_reservation():
         members = {each.id: each for each in cluster.view(node).members}
         assert members[node].override.until_online
         assert [peer for peer, each in members.items() if each.reserved] == ["n2"]
+
+
+@pytest.mark.slow
+def test_the_override_of_a_voter_that_has_left_mutes_the_ticket_about_the_size():
+    cluster = Sidecars()
+    cluster["n1"].override("n3", "ignore")
+    cluster.run(2).evidence = {node: [Configuration((N1, N2))] for node in cluster.stories}
+    cluster.dead = cluster.stopped = {"n3"}
+    assert not cluster.run(95)["n1"].series
+    assert [each.muted for each in cluster["n1"].active if each.check.name == "voters_missing"] == [True]

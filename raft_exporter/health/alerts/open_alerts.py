@@ -125,7 +125,7 @@ def _is_unseen(peer: str, problem: PresentProblem, moment: ClusterMoment) -> boo
         case Kind.CATCHING_UP | Kind.NO_ENTRIES:
             return lacks_log
         case Kind.STALLED:  # a TLS probe does not show a stall
-            return lacks_log and peer in witnesses.row and peer not in witnesses.seen
+            return lacks_log and _is_silent(peer, moment)
         case Kind.FULL_DISK:
             return peer in witnesses.row and DISK_FULL.name in witnesses.row[peer].seen.cannot_tell
     return False
@@ -136,15 +136,21 @@ def _may_last_locally(problem: PresentProblem, node: str, moment: ClusterMoment)
     detection, witnesses = problem.check.detection, moment.witnesses
     entry = witnesses.row.get(node)
     has_new_leader = detection.of_leader and moment.leader not in {node, "", None}
-    has_left = bool(moment.sights) and not moment.sights.keys() >= {node, problem.peer or node}
+    # A sidecar that does not know the members still speaks for its own node and its data.
+    is_own = problem.peer == node or problem.check.meaning.about_data
+    has_left = not moment.sights.keys() >= {node, problem.peer or node} if moment.sights else not is_own
     if entry is None or detection.ends_with_sidecar or has_new_leader or has_left:
         return False
     if not entry.is_fresh or problem.check.name in entry.seen.cannot_tell:
         return True
     # Only the sidecar beside a server tells the others that the server is in another cluster.
     runs = moment.sights.get(problem.peer) in {Sight.WELL, Sight.UNKNOWN, Sight.RECOVERING}
-    is_silent = problem.peer not in witnesses.seen and problem.peer != node
-    return problem.check.meaning.about_data and runs and is_silent
+    return problem.check.meaning.about_data and runs and _is_silent(problem.peer, moment)
+
+
+def _is_silent(peer: str, moment: ClusterMoment) -> bool:
+    """Return whether a member's sidecar has reported, and has stopped doing so."""
+    return peer in moment.witnesses.row and peer not in moment.witnesses.seen
 
 
 def _held_for(alert: Alert, alerts: Sequence[Alert]) -> float:

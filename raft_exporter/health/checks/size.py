@@ -37,8 +37,7 @@ Such a cluster can still tolerate a failure, so the ticket waits longer than usu
 def too_small(inputs: CheckInput) -> Iterator[Finding]:
     """Yield a finding if the cluster has fewer voters than it should.
 
-    If the voters that are known to have left explain the whole difference, the finding names them. Overrides
-    of those members can then mute it.
+    If the voters that are known to have left explain the whole difference, the finding names them.
     """
     roster, voters = inputs.state.roster, len(inputs.state.members.voters)
     vacant = tuple(roster.vacancies) if voters + len(roster.vacancies) >= roster.size else ()

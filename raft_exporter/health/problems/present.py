@@ -6,6 +6,7 @@ from typing import Final, NamedTuple
 from raft_exporter.cluster.observation import LocalFault
 from raft_exporter.health.alerts.gravity import Gravity
 from raft_exporter.health.checks.check import Cause, HealthCheck
+from raft_exporter.health.checks.members import VOTERS_MISSING
 from raft_exporter.health.moment.faults import Kind
 from raft_exporter.health.moment.moment import ClusterMoment
 from raft_exporter.health.past import Past, Topic
@@ -98,7 +99,10 @@ def mute_left(peer: str, check: HealthCheck, moment: ClusterMoment, past: Past) 
 
 def with_mute(problem: PresentProblem, moment: ClusterMoment, past: Past) -> PresentProblem:
     """Return a problem that is muted while its member has an override, and waits for a moment after that."""
-    left = mute_left(problem.peer, problem.check, moment, past)
+    peers = {problem.peer}
+    if problem.check is VOTERS_MISSING:  # it is about the voters that have left
+        peers = {*moment.seats} - {*moment.witnesses.voters} or peers
+    left = min(mute_left(peer, problem.check, moment, past) for peer in peers)
     if left == inf:
         return problem._replace(is_muted=True)
     return problem._replace(due_in=max(problem.due_in, left), active_in=problem.confirmed_in)

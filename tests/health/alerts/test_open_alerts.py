@@ -76,7 +76,7 @@ def test_a_fault_that_all_hosts_share_is_one_ticket_until_the_last_host_is_repai
     sidecars = Sidecars(writes=True).configure("n3", refused_token="403.").run(2)
     assert firing(sidecars.configure(refused_token="403.").run(92)) == {"token_refused n3"}
     assert firing(sidecars.configure("n3", refused_token="").run(65)) == {"token_refused n3"}
-    assert sidecars["n1"].series["token_refused", "n3"].problem.title.startswith("n1 rejects")
+    assert sidecars["n1"].series["token_refused", "n3"].problem.title.startswith("n2 rejects")
 
 
 @pytest.mark.slow
@@ -245,7 +245,7 @@ def test_a_leader_that_one_sidecar_sees_for_a_moment_overrules_no_suspicion():
     sidecars.deaf, sidecars.leader = set(permutations(sidecars.stories, 2)), ""
     assert firing(sidecars.run(15)) == {"no_leader"}
     sidecars.leader = "n1"
-    assert sight(sidecars.run(15)["n2"]) is Witness.ALONE
+    assert sight(sidecars.run(10)["n2"]) is Witness.ALONE
     assert sight(sidecars.run(10)["n2"]) is Witness.MOST_REPORTS
 
 

@@ -63,7 +63,7 @@ def test_a_ca_gets_one_ticket_which_another_sidecar_takes_over():
     assert names_all(tickets(sidecars)["n1"], "The cluster's CA", '"Example CA"', "80 days", "clients can't")
     sidecars.stopped.add("n1")
     assert firing(sidecars.run(70)) == {"sidecar_certificate n1"}
-    assert "80 days" in sidecars["n2"].series["sidecar_certificate", "n1"].problem.text
+    assert "80 days" in sidecars["n3"].series["sidecar_certificate", "n1"].problem.text
     assert firing(sidecars.restart("n1").run(65)) == {"sidecar_certificate n1"}
 
 

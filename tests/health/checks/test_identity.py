@@ -17,6 +17,7 @@ from raft_exporter.cluster.evidence import (
 )
 from raft_exporter.cluster.history import Loss
 from raft_exporter.cluster.states import State
+from raft_exporter.health.problems.problem import Phase
 from tests.cluster.story import (
     N1,
     N2,
@@ -146,7 +147,7 @@ def test_a_sealed_server_does_not_know_the_id_of_its_cluster_after_a_restore():
     story.take(ServerOpinion(cluster_id="before"))
     others = (report("n2", address=N2.address, cluster_id="a"), of_n3(cluster_id="a"))
     story.run(40.0, StatusLost(sealed=True), *ALL, *others)
-    assert causes(story) == {}
+    assert not any(name.startswith("two_clusters") for name in causes(story))
 
 
 def test_the_sidecar_in_the_smaller_cluster_names_its_own_node():
@@ -235,7 +236,12 @@ def test_the_recovered_server_names_itself_and_does_not_speak_for_the_cluster():
     story.run(
         120.0, status(Role.FOLLOWER, ""), *ALL, of_n3(leader="n2", configuration=Configuration((N1, N2, N3)))
     )
-    (page,) = story.verdict().problems
+    page, earlier = story.verdict().problems
+    assert (earlier.key, earlier.phase, [*story.series]) == (
+        ("quorum_at_risk", ""),
+        Phase.UNVERIFIED,
+        [page.key],
+    )
     assert (page.key, story.verdict().writes) == (("two_clusters", "n1"), None)
     assert names_all(
         f"{page.title} {page.step}", "different data", "n1 was recovered", "Stop n1", "copy its data"

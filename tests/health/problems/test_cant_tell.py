@@ -228,6 +228,7 @@ def test_a_problem_has_no_gap_if_its_source_returns_without_a_repair(name):
     sidecars = fired(case)
     alerts = firing(sidecars)
     during(sidecars, case.loss, 75)
+    during(sidecars, case.fault, 1)  # a lag shows only after two readings
     assert alerts <= during(sidecars, case.fault, case.seconds)
     assert {each.phase for each in sidecars["n1"].verdict().problems} == {Phase.FIRING}
 
