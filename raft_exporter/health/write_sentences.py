@@ -16,7 +16,6 @@ class WriteEffect(StrEnum):
 
     NONE_POSSIBLE = "No writes are possible."
     BLOCKED = "Writes are blocked."
-    MOST_FAIL = "Writes through most servers fail."
     HANG = "Writes hang."
     MAY_BE_BLOCKED = "Writes may be blocked."
     FORWARDED_MAY_FAIL = "Forwarded writes may fail."
@@ -31,7 +30,6 @@ class WriteEffect(StrEnum):
     DATA_DIVERGES = "The data diverges."
     ONE_MORE_STOPS = "One more failure stops writes."
     ONE_MORE_MAY_STOP = "One more failure may stop writes."
-    NO_TOLERANCE = "The failure tolerance is 0."
     STILL_WORK = "Writes still work."
     WORK = "Writes work."
     WORK_AGAIN = "Writes work again."

@@ -129,7 +129,7 @@ def test_a_record_that_stays_unknown_pages_if_the_probes_have_measured_writes_be
     sidecars = only_sidecar("n2")
     assert pages(without_leader_or_probes(sidecars).run(55)) == set()
     assert pages(sidecars.run(15)) == {UNKNOWN}
-    assert "no commit was seen for a minute" in series(sidecars, "n2", UNKNOWN).problem.summary
+    assert "No sidecar can see a leader." in series(sidecars, "n2", UNKNOWN).problem.title
 
 
 def without_the_leaders_sidecar(*, writes):
@@ -234,18 +234,19 @@ def unknown_after_an_outage():
     return sidecars.run(70)
 
 
-def test_a_page_stays_while_writes_are_unknown_and_its_last_message_has_no_length():
+def test_a_page_is_open_while_writes_are_unknown_and_its_last_message_has_no_length():
     sidecars = unknown_after_an_outage()
-    assert (pages(sidecars), writes(sidecars), sidecars.view("n1").health.ending) == ({LOST}, {None}, ())
+    assert (pages(sidecars), writes(sidecars), sidecars.view("n1").health.ending) == ({UNKNOWN}, {None}, ())
     sidecars.status, sidecars.evidence = {node: {} for node in NODES}, {node: [] for node in NODES}
-    assert series(sidecars.run(10), "n1", LOST).resolution == "Writes work again. All voters work."
-    assert pages(sidecars.run(40)) == set()
+    text = "The sidecars can check the cluster again. Writes work. All voters work."
+    assert series(sidecars.run(10), "n1", UNKNOWN).resolution == text
+    assert pages(sidecars.run(55)) == set()
 
 
 def test_a_commit_ends_that_page():
     sidecars = unknown_after_an_outage()
     sidecars.evidence = {node: [status(Role.UNKNOWN, None, None, commit_age=1.0)] for node in NODES}
-    assert pages(sidecars.run(50)) == set()
+    assert pages(sidecars.run(65)) == set()
 
 
 def crash(sidecars, *nodes):

@@ -22,7 +22,7 @@ from raft_exporter.health.playback import Second
 from raft_exporter.health.problems.present import LINKS, RISK, WRITES, PresentProblem
 from raft_exporter.health.texts import link_texts, voter_texts
 from raft_exporter.health.texts.isolation import unreachable_voters, who_is_lost
-from raft_exporter.health.texts.member_causes import OFFLINE, STALLED, cause_of
+from raft_exporter.health.texts.member_causes import OFFLINE, STALLED, by_cause, cause_of
 from raft_exporter.health.texts.names import about_known, names_of
 from raft_exporter.health.texts.voter_texts import Advice, of_members_and_links
 from raft_exporter.health.write_sentences import joined
@@ -58,8 +58,7 @@ def explanation_of(problem: PresentProblem, second: Second, inputs: CheckInput) 
     if problem.subject in moment.faults and cause is None:
         return _of_member(problem, moment, inputs)
     if problem.gravity is Gravity.UNKNOWN:
-        blind, own = moment.leader if cause is LEADER_UNWATCHED else inputs.state.node.id, why_blind(inputs)
-        return Finding(cause=cause, members=(blind or "",), detail=own.detail if own.cause is cause else "")
+        return _of_doubt(cause, moment, inputs)
     if cause is connections.GOSSIP and problem.peer in moment.witnesses.showing(Sign.REQUESTS_FAIL):
         cause = connections.CANT_FORWARD
     members = (problem.peer,) if problem.peer else problem.members
@@ -77,6 +76,15 @@ def _of_unnamed_leader(check: HealthCheck, finding: Finding, inputs: CheckInput)
         specific_summary=about.text(summary.replace("leader {member}", "leader")),
         specific_step=check.step_for(cause, about),
     )
+
+
+def _of_doubt(cause: Cause | None, moment: ClusterMoment, inputs: CheckInput) -> Finding:
+    """Return why the sidecars can't check writes. A server that is down may be the reason."""
+    blind, own = moment.leader if cause is LEADER_UNWATCHED else inputs.state.node.id, why_blind(inputs)
+    faults = () if cause else by_cause(moment.faults, moment).items()
+    sentences = (about_known(inputs, peers).text(each.summary) for each, peers in faults)
+    detail = joined(*sentences, own.detail if own.cause is cause else "")
+    return Finding(cause=cause, members=(blind or "",), detail=detail)
 
 
 def _of_links(peer: str, moment: ClusterMoment, inputs: CheckInput) -> Finding:

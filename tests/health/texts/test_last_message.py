@@ -149,6 +149,7 @@ def test_only_a_spare_voter_ends_the_old_samples_of_a_risk():
     assert repair(sidecars.run(10)) is Repair.TOLERANCE
     assert repair(without(sidecars, "n2", seconds=20)) is Repair.WRITES
     sidecars.block("n1", unreachable, reports=True)
+    sidecars.leader = ""
     assert repair(sidecars.run(10)) is None
 
 
