@@ -51,23 +51,26 @@ def _replacement(problem: Problem, verdict: Verdict) -> str:
     """Return what has taken the place of a problem that has ended without a repair. Empty after a repair."""
     state = verdict.inputs.state
     is_own = problem.check.condition is not None and problem.peer == verdict.writer.own
-    if state.was_removed and not is_own:
-        return NODE_REMOVED.name
-    if state.identities.is_outsider and not is_own:
-        return TWO_CLUSTERS.name
-    if verdict.alone and not is_own:
-        return NODE_ISOLATED.name
-    for other in (*verdict.active, *verdict.pending):
-        both_of_writes = problem.check.is_about_writes and other.check.is_about_writes
-        both_of_member = (
-            problem.peer == other.peer != ""
-            and problem.check.meaning.lowers_tolerance
-            and other.check.meaning.lowers_tolerance
-        )
-        if other.key != problem.key and (
-            both_of_writes
-            or both_of_member
-            or (not is_own and explains(other.key, problem.key) and other.check.affects_writes)
-        ):
-            return other.check.name
+    # A sidecar in one of these situations has only stopped seeing the problems of the cluster.
+    blinding = (
+        (NODE_REMOVED, state.was_removed),
+        (TWO_CLUSTERS, state.identities.is_outsider),
+        (NODE_ISOLATED, verdict.alone),
+    )
+    others = (each for each in (*verdict.active, *verdict.pending) if each.key != problem.key)
+    successors = (
+        *(check for check, applies in blinding if applies and not is_own),
+        *(each.check for each in others if _goes_on_as(problem, each, is_own=is_own)),
+    )
+    if successors:
+        return successors[0].name
     return OVERRIDE if state.muted(verdict.inputs.now) & verdict.missing & set(problem.members) else ""
+
+
+def _goes_on_as(problem: Problem, other: Problem, *, is_own: bool) -> bool:
+    """Return whether the ``other`` problem continues this one. An outage hides no fault of the own host."""
+    if problem.check.is_about_writes and other.check.is_about_writes:
+        return True
+    if problem.peer == other.peer != "" and problem.check.meaning.lowers_tolerance:
+        return other.check.meaning.lowers_tolerance or explains(other.key, problem.key)
+    return not is_own and other.check.affects_writes and explains(other.key, problem.key)

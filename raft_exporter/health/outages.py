@@ -104,7 +104,7 @@ class WriteRecord:
 
 
 def _pauses(past: Past) -> Trace:
-    """Return when the write probes have waited just after a quick write. Steadily slow writes are no pause."""
+    """Return when the write probes have waited just after a quick write. Slow writes are no pauses."""
     quick_until = {end for _, end in past.of(Work.GOOD).spans}
     interrupted = past.of(Topic.INTERRUPTED).overlapping(past.of(Topic.PROBED))
     # If a single probe has waited and then failed, the fault may be that only its server can't forward.

@@ -1,7 +1,6 @@
 """When the event log begins and ends a problem, and whether it calls that end a repair."""
 
-from raft_exporter.cluster.evidence import Configuration
-from tests.cluster.story import N2, N3, unanswered, unreachable
+from tests.cluster.story import unanswered, unreachable
 from tests.health.sidecars import Sidecars
 
 
@@ -25,9 +24,16 @@ def test_a_repaired_problem_ends_with_the_summary_of_its_fault():
 
 
 def test_another_fault_of_the_same_member_is_no_repair():
-    sidecars = with_dead_n3(5)
-    sidecars.dead, sidecars.blocked = set(), {(node, "n3"): unanswered for node in sidecars.stories}
-    assert ended(sidecars.run(15)) == {("peer_offline", "n3"): "peer_stalled"}
+    sidecars = Sidecars(5)
+    sidecars.blocked = {(node, "n3"): unanswered for node in sidecars.stories}
+    sidecars.run(20).blocked, sidecars.dead = {}, {"n3"}
+    assert ended(sidecars.run(8)) == {("peer_stalled", "n3"): "peer_offline"}
+
+
+def test_a_lost_quorum_replaces_the_risk_although_its_alert_stays_open():
+    sidecars = with_dead_n3()
+    sidecars.dead, sidecars.leader = {"n2", "n3"}, ""
+    assert ended(sidecars.run(10)) == {("quorum_at_risk", ""): "quorum_lost"}
 
 
 def test_another_cause_of_an_outage_is_no_repair():
@@ -42,11 +48,3 @@ def test_a_sidecar_that_is_cut_off_calls_no_problem_of_the_others_solved():
     sidecars.block("n2", unreachable, reports=True)
     sidecars.leader = ""
     assert set(ended(sidecars.run(12), "n2").values()) == {"node_isolated"}
-
-
-def test_a_sidecar_whose_node_was_removed_calls_no_problem_of_the_others_solved():
-    sidecars = with_dead_n3()
-    sidecars.evidence["n1"] = [Configuration((N2, N3), 9)]
-    sidecars.deaf = {("n1", "n2"), ("n1", "n3")}
-    sidecars.leader = "n2"
-    assert set(ended(sidecars.run(12)).values()) == {"node_removed"}

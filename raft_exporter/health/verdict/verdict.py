@@ -15,7 +15,7 @@ from raft_exporter.health.checks import importance
 from raft_exporter.health.history.slow_writes import present_latency
 from raft_exporter.health.maintenance import all_overrides, muted_members
 from raft_exporter.health.moment.writes import WORKING, Obstacle, Work
-from raft_exporter.health.problems.consequences import whole_of
+from raft_exporter.health.problems.consequences import is_form, whole_of
 from raft_exporter.health.problems.present import WRITES, PresentProblem
 from raft_exporter.health.problems.problem import OpenedAlert, Phase, Problem
 from raft_exporter.health.texts.wording import Writer
@@ -183,14 +183,15 @@ class Verdict:
             yield self._with_alerts(self._with_mute(writer.unverified(each))), True
 
     def _unverified(self, present: Sequence[PresentProblem]) -> Iterable[PresentProblem]:
-        """Return the problems that are not ``present``, but whose alerts stay because nothing shows an end."""
+        """Return the problems that are not ``present``, but whose alerts stay: nothing shows their end."""
         second = self.writer.second
         keys, subjects = {each.key for each in present}, {each.subject for each in present}
         # The alerts are those of the last whole second, and the evidence may have changed since.
         alerts = next_alerts(second.alerts, second.problems, second.moment, second.now)
         held = (alert.latest for alert in alerts if alert.is_proven and alert.needed_at == second.now)
         absent = (each for each in held if each.subject not in subjects and each.key not in keys)
-        judged = (each for each in absent if each.local or not self.alone)
+        apart = (each for each in absent if not any(is_form(each.key, whole) for whole in keys))
+        judged = (each for each in apart if each.local or not self.alone)
         return {each.key: each for each in judged if self.writer.knows(each)}.values()
 
     def _is_proven(self, problem: PresentProblem) -> bool:

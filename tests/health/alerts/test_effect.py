@@ -4,10 +4,13 @@ import pytest
 
 from raft_exporter.cluster.evidence import Configuration
 from raft_exporter.cluster.override import IGNORE, Override
+from raft_exporter.health.checks import BY_NAME
 from raft_exporter.health.inputs.sidecar_status import SidecarStatus
+from raft_exporter.health.problems.folds import folds_of
 from raft_exporter.views.problems import problem_texts
-from tests.cluster.story import N1, N2, unanswered
+from tests.cluster.story import N1, N2, agreed, unanswered
 from tests.health.sidecars import Sidecars
+from tests.health.test_lost_data import taken_over
 
 
 def effects(sidecars):
@@ -99,3 +102,13 @@ def test_an_ignored_dead_voter_is_a_risk_if_no_other_one_may_fail(size, effect):
     for story in sidecars.stories.values():
         story.override("n3", "ignore")
     assert sidecars.run(5).view("n1").health.effect == effect
+
+
+def test_problems_with_the_same_title_are_listed_once():
+    tickets = [agreed(BY_NAME["token_refused"], peer) for peer in ("n1", "n2")]
+    incidents = {each.key: each.key for each in tickets}
+    assert folds_of(tickets, incidents, is_blocked=False) == {("token_refused", "n2"): "repeated"}
+
+
+def test_a_loss_of_data_is_a_risk():
+    assert effects(taken_over()) == {"at_risk"}

@@ -313,7 +313,7 @@ def test_a_stalled_leader_that_follows_its_successor_blocks_no_writes():
 
 
 @pytest.mark.parametrize("proof", ["n1", "n3", "a write"])
-def test_a_voter_that_did_not_follow_is_missing_until_a_sidecar_at_either_end_or_its_log_can_tell(proof):
+def test_a_voter_that_did_not_follow_is_missing_until_its_log_or_its_sidecar_can_tell(proof):
     sidecars = Sidecars()
     sidecars.not_following = {"n3"}
     sidecars.run(45).stopped = {"n1", "n3"}
@@ -321,8 +321,9 @@ def test_a_voter_that_did_not_follow_is_missing_until_a_sidecar_at_either_end_or
     sidecars.not_following, sidecars.writes = set(), proof == "a write"
     sidecars.stopped.discard(proof)
     # An idle cluster without the leader's sidecar has no proof that writes work, so the page stays.
-    assert sidecars.run(8).statuses() == {"critical" if proof == "n3" else "ok"}
-    assert all(each.phase is Phase.UNVERIFIED for verdict in sidecars.verdicts() for each in verdict.problems)
+    assert sidecars.run(8).statuses() == {"ok" if proof == "a write" else "critical"}
+    phases = {each.phase for verdict in sidecars.verdicts() for each in verdict.problems}
+    assert phases == {"n1": {Phase.FIRING}, "n3": {Phase.UNVERIFIED}, "a write": set()}[proof]
 
 
 def test_a_stalled_leader_stays_a_problem_while_only_its_process_is_seen():

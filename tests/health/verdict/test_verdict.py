@@ -14,6 +14,7 @@ from raft_exporter.cluster.evidence import (
 )
 from raft_exporter.cluster.observation import LocalFault
 from raft_exporter.cluster.override import IGNORE
+from raft_exporter.cluster.states import State
 from raft_exporter.health import pipeline
 from raft_exporter.health.advice.recovery import Remedy
 from raft_exporter.health.alert_timers import TICKET_WAIT
@@ -47,6 +48,27 @@ def rewriting(change):
         return replace(report, observations=log)
 
     return rewrite
+
+
+@examples(
+    "dead, effects",
+    {
+        "healthy": (set(), ["Writes stop until a new leader is elected.", *["Writes continue."] * 2]),
+        "at risk": ({"n3"}, ["The quorum is lost.", "The quorum is lost.", ""]),
+    },
+)
+def test_the_verdict_says_what_the_next_failure_would_do(dead, effects):
+    sidecars = Sidecars()
+    sidecars.dead = dead
+    verdict = sidecars.run(5)["n1"].verdict()
+    assert [verdict.if_it_fails(peer) for peer in ALL] == effects
+    assert (verdict.suspected_quorum, verdict.suspects_outage) == (verdict.quorum, False)
+
+
+def test_the_verdict_does_not_rely_on_a_voter_that_an_override_shows_as_offline():
+    sidecars = Sidecars()
+    sidecars["n1"].override("n3", State.OFFLINE)
+    assert sidecars.run(2)["n1"].verdict().if_it_fails("n2") == ""
 
 
 def test_a_healthy_cluster_releases_each_member():
