@@ -33,7 +33,8 @@ def test_a_page_names_the_servers_whose_certificates_have_expired():
 def test_a_page_about_a_missing_leader_names_the_voter_at_the_loopback_address():
     sidecars = Sidecars()
     members = Configuration((N1, N2, Server("n3", "127.0.0.1:7000")), 2)
-    sidecars.evidence, sidecars.leader = {node: [members] for node in sidecars.stories}, ""
+    sidecars.evidence = {node: [members] for node in sidecars.stories}
+    sidecars.run(2).leader = ""
     found = page(sidecars.run(12), "no_leader")
     assert "n3 has a loopback address in the Raft configuration." in found.title
     assert "peers.json" in found.step
