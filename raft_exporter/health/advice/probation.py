@@ -85,17 +85,24 @@ def gaps_of(past: Past, peer: str, voters: Sequence[str]) -> list[Gap]:
         has_stopped = any(stop.since(start).start < end for stop in stops)
         rejoins = any(stop.since(start - _REJOINS_IN).start < start for stop in stops)
         is_blocked = any(link.since(start).start < end for link in links)
-        is_restart = (has_stopped or rejoins or _may_be_starting(past, peer, start)) and not is_blocked
+        is_restart = (
+            has_stopped or rejoins or _may_be_starting(past, peer, TimeSpan(start, end))
+        ) and not is_blocked
         if is_restart and rejoins and not has_stopped and gaps:
             gaps.pop()
         gaps.append(Gap(min(end - AFTER_RESTART, past.now), is_restart))
     return gaps
 
 
-def _may_be_starting(past: Past, peer: str, start: float) -> bool:
-    """Return whether a gap began before the log had seen the voter work, as when the whole cluster starts."""
-    joins = any(past.of(kind_topic(kind), peer).start == start for kind in (Kind.CUT_OFF, Kind.CATCHING_UP))
-    return past.now - _REMEMBERED < start <= past.of(Topic.WELL, peer).start + (_LEARNS_IN if joins else 0)
+def _may_be_starting(past: Past, peer: str, gap: TimeSpan) -> bool:
+    """Return whether a gap began before the log had seen the voter work, as when the whole cluster starts.
+
+    A voter that answers may still need some time to find the leader, and to catch up.
+    """
+    well, steps = past.of(Topic.WELL, peer), (Kind.CUT_OFF, Kind.CATCHING_UP)
+    joins = any(past.of(kind_topic(kind), peer).start == gap.start for kind in steps)
+    keeps_answering = not any(gap.start <= span.end < gap.end for span in well.spans)
+    return past.now - _REMEMBERED < gap.start <= well.start + (_LEARNS_IN if joins and keeps_answering else 0)
 
 
 def _stops(past: Past, peer: str, voters: Sequence[str]) -> list[Trace]:

@@ -7,7 +7,7 @@ connections from the others, and has the proofs of ``voter_proofs.py``. ``restar
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from typing import Final, NamedTuple
 
-from raft_exporter.cluster.observation import Sight
+from raft_exporter.cluster.observation import Sight, Symptom
 from raft_exporter.health.advice.probation import AFTER_RESTART, gaps_of, probations
 from raft_exporter.health.advice.restart_question import RestartQuestion
 from raft_exporter.health.advice.voter_proofs import Lack, VoterProofs
@@ -246,10 +246,11 @@ def _are_connected(asked: RestartQuestion, voters: Sequence[str], quorum: int) -
 
     The proof is the report of one voter's sidecar. It must state for ``quorum`` of the ``voters``, its own
     node included, whether they work. For example, with a quorum of 2, it is enough that n1's sidecar knows
-    the state of n2.
+    the state of n2. A sidecar that has just come out of a pause may still show the time before it.
     """
-    seen = asked.verdict.moment.witnesses.seen
-    for voter in asked.verdict.reports.credible.keys() & seen.keys() & set(voters):
+    witnesses = asked.verdict.moment.witnesses
+    seen, awake = witnesses.seen, set(voters).difference(witnesses.showing(Symptom.JUST_WOKEN))
+    for voter in asked.verdict.reports.credible.keys() & seen.keys() & awake:
         known = {peer for peer, view in seen[voter].members.items() if view.sight is not Sight.UNKNOWN}
         if len({voter, *known}.intersection(voters)) >= quorum:
             return True
