@@ -58,19 +58,6 @@ def is_leaderless(state: ClusterState, leader: Leadership, now: float) -> bool:
     return leader.exists is False or is_candidate
 
 
-def may_have_restarted(state: ClusterState, leader: str | None, now: float) -> bool:
-    """Return whether the member ``leader`` may have lost its leadership in a restart.
-
-    A restarted process is a follower, but the others still name it as their leader until the next election.
-    So this is true if the member was down within the last three HeartbeatTimeouts, and its own sidecar does
-    not report that it leads.
-    """
-    member, limits = state.members.get(leader or ""), state.thresholds
-    if member is None or member is state.own or not member.failed_since(now - 3 * limits.heartbeat_timeout):
-        return False
-    return state.reports.leader(limits, now) != leader
-
-
 def role_of(state: ClusterState, peer: str, now: float) -> Role:
     """Return the role of a member as far as this node knows it."""
     if peer == state.node.id:

@@ -72,15 +72,6 @@ def observed_links(state: ClusterState, now: float) -> dict[str, dict[str, Obser
     return links
 
 
-def recent_links(state: ClusterState, now: float) -> dict[str, dict[str, ObservedLink]]:
-    """Return the :func:`observed_links` without those of reports that are older than ``gone_after``."""
-    return {
-        source: links
-        for source, links in observed_links(state, now).items()
-        if all(now - link.at < state.thresholds.gone_after for link in links.values())
-    }
-
-
 def _with_opaque_ports(
     links: dict[str, ObservedLink], ports: Iterable[tuple[str, float]], at: float
 ) -> dict[str, ObservedLink]:

@@ -277,13 +277,6 @@ class Member:
         """When there was last a sign that the member's process had ended: a closed port, or a new address."""
         return max(self._refused_at, self.moved_at, self.ended_at)
 
-    def stops_since(self, at: float) -> int:
-        """Return how often the member went offline after the time ``at``.
-
-        Only the last five times are known.
-        """
-        return sum(each > at for each in {*self._failures, self._failed_at})
-
     @property
     def failed_with_closed_port(self) -> bool:
         """Whether the member's Raft port was closed in its last failure, so that its process had ended."""

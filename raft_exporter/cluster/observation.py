@@ -123,6 +123,8 @@ class Symptom(StrEnum):
     """The write probe is on, but can't tell, as when the server rejects its token."""
     UNHEARD = auto()
     """Its sidecar has seen neither its main loop work nor a commit, since that sidecar started."""
+    LEADER_LOST = auto()
+    """Its source has named a leader before, and now can't tell whether there is one."""
     JUST_WOKEN = auto()
     """Its sidecar has just started, or was paused or isolated. What it sees may be from before."""
     FAILED_IN_GOSSIP = auto()
