@@ -75,7 +75,7 @@ def gaps_of(past: Past, peer: str, voters: Sequence[str]) -> list[Gap]:
 
     A gap is a restart only if the process is known to have ended: a silent host may only be cut off.
     """
-    stops, links = _stops(past, peer, voters), _failed_links(past, peer, voters)
+    stops, links = _stops(past, peer), _failed_links(past, peer, voters)
     traces = (*stops, *links, *_other_faults(past, peer, voters))
     spans = union(
         (start, end + AFTER_RESTART) for each in traces for start, end in each.last(_REMEMBERED).spans
@@ -105,11 +105,12 @@ def _may_be_starting(past: Past, peer: str, gap: TimeSpan) -> bool:
     return past.now - _REMEMBERED < gap.start <= well.start + (_LEARNS_IN if joins and keeps_answering else 0)
 
 
-def _stops(past: Past, peer: str, voters: Sequence[str]) -> list[Trace]:
-    """Return when a voter's process had ended. A link that rejects the probes only looks like that."""
-    restarts = past.of(Topic.RESTARTED, peer)
-    links = (_failures(past, DirectedLink(other, peer)) for other in voters)
-    rejected = {span for link in links for span in restarts.overlapping(link).spans}
+def _stops(past: Past, peer: str) -> list[Trace]:
+    """Return when a voter's process had ended. A link that keeps rejecting probes only looks like that."""
+    restarts, target = past.of(Topic.RESTARTED, peer), link_subject(("", peer))
+    links = [past.of(*key) for key in past.spans if key[0] == Topic.LINK_FAILS and key[1].endswith(target)]
+    lasting = (each for link in links for each in (link.at_least(_LINK_FAILS), link.since(past.now)))
+    rejected = {span for link in lasting for span in restarts.overlapping(link).spans}
     quick = Trace(tuple(span for span in restarts.spans if span not in rejected), past.now)
     return [quick, *(past.of(kind_topic(kind), peer) for kind in (Kind.DOWN, Kind.LEFT))]
 
@@ -149,7 +150,7 @@ def _cut_off(past: Past, peer: str, voters: Sequence[str]) -> Trace:
     of another voter.
     """
     changes = [at for each in voters for span in past.of(Topic.LEADS, each).spans for at in span]
-    of_others = (stop for each in voters if each != peer for stop in _stops(past, each, voters))
+    of_others = (stop for each in voters if each != peer for stop in _stops(past, each))
     stops = [span for stop in of_others for span in stop.spans]
 
     def awaits_election(span: TimeSpan) -> bool:

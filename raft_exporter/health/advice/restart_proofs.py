@@ -60,19 +60,9 @@ def _can_unseal(asked: RestartQuestion) -> Iterator[str]:
 
 
 def _can_come_back(asked: RestartQuestion) -> Iterator[str]:
-    """Prove that the server's own sidecar sees nothing that would keep it from returning.
-
-    The sign counts at once, before its ticket is due. If that sidecar has stopped, its last report and its
-    ticket still count.
-    """
-    if asked.is_any_repair:
-        return
-    received = asked.verdict.reports.latest.get(asked.peer)
-    signs, disabled = (received.assessment.signs, received.assessment.disabled) if received else ((), ())
-    tickets = [each for each in asked.verdict.problems if each.peer == asked.peer]
+    """Prove that the server's own sidecar sees nothing that would keep it from returning."""
     for sign, check, cause in _CANT_COME_BACK:
-        is_seen = (asked.peer, sign) in signs and check.name not in disabled
-        if is_seen or any(ticket.cause is cause for ticket in tickets):
+        if asked.shows(asked.peer, sign, check) and not asked.is_any_repair:
             yield _about_peer(asked).text(f"{cause.summary} {cause.step}")
 
 
@@ -90,7 +80,9 @@ def _all_use_their_volumes(asked: RestartQuestion) -> Iterator[str]:
 
 def _is_not_removed(asked: RestartQuestion) -> Iterator[str]:
     """Prove that a voter does not regard itself as removed. It works until it stops, and never returns."""
-    is_marked = (asked.peer, Sign.REMOVED) in asked.verdict.inputs.signs
+    is_marked = (
+        asked.shows(asked.peer, Sign.REMOVED) or (asked.peer, Sign.REMOVED) in asked.verdict.inputs.signs
+    )
     if is_marked and asked.state.members[asked.peer].is_voter and not asked.is_repair:
         yield _about_peer(asked).text(
             "{member} is marked as removed, and can't return from a restart. Add a new voter first, and then "

@@ -5,13 +5,13 @@ from dataclasses import dataclass
 from functools import cached_property
 from typing import Final
 
+from raft_exporter.cluster.evidence import Sign
 from raft_exporter.cluster.observation import Entries, Sight
 from raft_exporter.cluster.quorum import majority
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import Reason
-from raft_exporter.health.checks.check import Restart
+from raft_exporter.health.checks.check import HealthCheck, Restart
 from raft_exporter.health.checks.node import ADDRESS_CHANGED
-from raft_exporter.health.checks.volume import CAUSES, without_volume
 from raft_exporter.health.moment.writes import Obstacle
 from raft_exporter.health.pipeline import HealthChecks
 from raft_exporter.health.problems.problem import Problem
@@ -94,17 +94,19 @@ class RestartQuestion:
 
     @cached_property
     def without_volume(self) -> set[str]:
-        """The members that do not use their data volume, unless their sidecars have that check turned off.
+        """The members that do not use their data volume."""
+        return {peer for peer in self.state.members if self.shows(peer, Sign.VOLUME_MISSING, ADDRESS_CHANGED)}
 
-        The sign counts at once, before its ticket is due. If a sidecar has stopped, its last report and its
-        ticket still count.
+    def shows(self, peer: str, sign: Sign, check: HealthCheck | None = None) -> bool:
+        """Return whether a member's own sidecar sees a sign at it, and has not turned the sign's check off.
+
+        The sign counts at once, before its ticket is due. If that sidecar has stopped, its last observation
+        still counts.
         """
-        recent, reports = self.verdict.reports.recent, without_volume(self.verdict.reports.latest.values())
-        tickets = (each for each in self.verdict.problems if each.cause in CAUSES)
-        return {
-            *(peer for peer, each in reports.items() if ADDRESS_CHANGED.name not in each.assessment.disabled),
-            *(each.peer for each in tickets if each.peer not in recent),
-        }
+        name, witnesses = check.name if check else None, self.verdict.moment.witnesses
+        if received := self.verdict.reports.recent.get(peer):
+            return (peer, sign) in received.assessment.signs and name not in received.assessment.disabled
+        return witnesses.last_showed(peer, sign) and name not in witnesses.row[peer].seen.settings.disabled
 
     @property
     def only_looks_dead(self) -> bool:

@@ -179,6 +179,8 @@ def _present_doubt(asked: RestartQuestion, other: str) -> str:
         return "has a problem whose check is turned off"
     if evidence.unanswered or evidence.refusals:
         return "has not answered the last probe"
+    if asked.verdict.reports.is_down(other):
+        return "is down, according to its sidecar"
     if _has_odd_certificate(asked, other):
         return "has a certificate on its Raft port that the probes do not trust"
     if evidence.portless and member.has_silent_sidecar:

@@ -19,8 +19,6 @@ class RecentReports:
         self.recent = {peer: each for peer, each in others.items() if now - each.at < limits.gone_after}
         """The reports that are younger than ``gone_after``."""
         self.recent[own.reporter] = ReceivedReport.of(own, limits, now)
-        self.latest = others | self.recent
-        """The last report of each sidecar, even if that sidecar has stopped."""
         self._fresh = {
             peer: each for peer, each in self.recent.items() if now - each.at < limits.suspect_after
         }

@@ -134,7 +134,8 @@ def _doubt(peer: str, moment: ClusterMoment, inputs: CheckInput, unverified: Col
     member = state.members[peer]
     if sight is Sight.UNKNOWN:
         return Voter(Standing.UNKNOWN, "is in an unknown state")
-    if peer in moment.links.suspects:
+    of_voters = (link for link in moment.links.failed if set(link).issubset(moment.witnesses.voters))
+    if peer in moment.links.suspects and any(peer in link for link in of_voters):
         return _FAILED_LINK
     # If the link from this node fails, its diagnosis decides which end is at fault.
     seen = State.UNKNOWN if (state.node.id, peer) in moment.links.failed else member.detected.state

@@ -2,6 +2,7 @@
 
 from raft_exporter.cluster.evidence import ServerOpinion, Sign
 from raft_exporter.health.advice.restart import restart_advice
+from raft_exporter.health.checks import CHECKS
 from tests.cluster.story import refused, unanswered, unreachable
 from tests.health.sidecars import Sidecars
 
@@ -55,3 +56,26 @@ def test_a_voter_that_has_failed_in_gossip_does_not_count_even_if_its_check_is_t
     sidecars = Sidecars().configure(disabled=frozenset({"peer_unreachable"}))
     sidecars.evidence["n1"] = [ServerOpinion(failed_in_gossip=("n3",))]
     assert sidecars.run(25).advice("n1", "n2").reasons[0] == "n3 has a problem whose check is turned off."
+
+
+def test_a_sidecar_with_an_internal_error_allows_no_restart():
+    sidecars = Sidecars()
+    sidecars["n1"].health.fail(RuntimeError("a bug"))
+    assert (
+        sidecars.advice("n1", "n2").reasons[0].startswith("A health check has failed with an internal error.")
+    )
+
+
+def test_auto_unseal_needs_the_report_of_the_leader_even_if_its_checks_are_turned_off():
+    disabled = frozenset(check.name for check in CHECKS if check.detection.of_leader)
+    sidecars = Sidecars(writes=True).configure(auto_unseal=True, disabled=disabled)
+    sidecars.stopped = {"n1"}
+    assert sidecars.run(10).advice("n2", "n1").reasons[0].startswith("Only the leader's sidecar knows")
+
+
+def test_a_server_that_deletes_its_snapshots_may_not_restart_after_its_sidecar_has_stopped():
+    sidecars = Sidecars(writes=True).configure("n3", api_sign=Sign.SNAPSHOTS_DELETED).run(3)
+    before = sidecars.advice("n1", "n3").reasons
+    sidecars.stopped = {"n3"}
+    assert "snapshots" in before[0]
+    assert sidecars.run(10).advice("n1", "n3").reasons == before
