@@ -21,8 +21,9 @@ LAYERS: Final = (
 HEALTH: Final = (
     *("__init__", "alert_timers", "inputs", "history", "write_sentences"),
     *("observing.voter_input", "observing.following", "observing.participation", "observing.cause_signs"),
-    *("checks", "moment", "maintenance", "observing", "past", "outages", "alerts.gravity", "problems"),
-    *("alerts", "playback", "texts", "alerts.series", "verdict", "episodes", "pipeline", "advice"),
+    *("checks", "moment", "maintenance", "observing", "past", "observing.starts", "outages"),
+    *("alerts.gravity", "problems", "alerts", "playback", "texts", "alerts.series", "verdict", "episodes"),
+    *("pipeline", "advice"),
 )
 """The steps of health/ in the order of their imports. A module imports from no later step.
 
