@@ -129,3 +129,10 @@ def test_only_the_server_can_end_a_page_about_its_gossip():
     sidecars.evidence["n2"] = [ServerOpinion(failed_in_gossip=("n1",))]
     lose_api(sidecars.run(12), "n2", PAGE, 10)
     assert repair(sidecars).run(5).statuses() == {"ok"}
+
+
+def test_gossip_gets_time_to_find_a_member_that_has_returned():
+    sidecars = waiting()
+    sidecars.dead = {"n3"}
+    sidecars.run(8).dead, sidecars.evidence["n2"] = set(), [ServerOpinion(failed_in_gossip=("n3",))]
+    assert [sidecars.run(30).statuses() for _ in range(2)] == [{"ok"}, {"warning"}]

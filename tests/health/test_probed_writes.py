@@ -3,7 +3,7 @@
 import pytest
 from msgspec.structs import replace
 
-from raft_exporter.cluster.evidence import StatusLost, WriteResult
+from raft_exporter.cluster.evidence import StatusLost, WriteProbeState, WriteResult
 from raft_exporter.cluster.observation import Probe
 from raft_exporter.health import pipeline
 from raft_exporter.health.alert_timers import NEW_STEP
@@ -285,3 +285,8 @@ def test_stalled_commits_have_their_own_ticket_if_the_page_is_turned_off():
     sidecars.status["n1"] = {"commit_index": 5}
     assert exported(sidecars.run(100)) == {("commit_stalled", "")}
     assert sidecars["n1"].series["commit_stalled", ""].problem.check.alert == "RaftCommitStalled"
+
+
+def test_an_old_success_of_the_probe_proves_nothing():
+    sidecars = Sidecars().configure(write_probe=WriteProbeState(WORKED, worked=20.0)).run(2)
+    assert sidecars["n1"].verdict().moment.probes == set()

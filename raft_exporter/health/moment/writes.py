@@ -191,7 +191,7 @@ def _unmeasured(witnesses: Witnesses, leader: str | None) -> WriteStatus:
     if witnesses.showing(Symptom.COMMITS):
         return WriteStatus(Work.GOOD)
     if leader in {None, UNNAMED}:
-        if not leader and (blind or any(sign == "leader_lost" for _, sign in witnesses.signs)):
+        if not leader and (blind or witnesses.showing(Symptom.LEADER_LOST)):
             return WriteStatus(Work.UNKNOWN, Obstacle.LEADER_UNSEEN)
         return WriteStatus(Work.GOOD, is_assumed=True)
     is_watched = leader in witnesses.seen and leader not in blind

@@ -96,14 +96,14 @@ def _own_symptoms(inputs: CheckInput, own: str) -> Iterator[SignAt]:
     leads, is_sealed = state.role(now) is Role.LEADER, state.is_own_node_sealed(now)
     stores = state.own is not None and stores_entries(state.own, inputs.trends.log, now)
     waiting = (status.last_log_index or 0) - status.commit_index if status and status.commit_index else 0
-    answers_late = node.is_late and state.node_up(now)
+    still_answers = (node.is_late and state.node_up(now)) or inputs.is_never_initialized
     probe = sidecar.write_probe
     progressed_at = max(node.committed_at, node.settled_at)
     symptoms = {
         Symptom.COMMITS: _has_committed(inputs),
         Symptom.SEALED: is_sealed,
         Symptom.NEEDS_KEYS: is_sealed and sidecar.auto_unseal is False and not sidecar.has_not_joined,
-        Symptom.API_LOST: (state.is_api_down and not answers_late) or bool(sidecar.refused_token),
+        Symptom.API_LOST: (state.is_api_down and not still_answers) or bool(sidecar.refused_token),
         Symptom.NOT_FOLLOWING: inputs.voter_input.is_leaderless and not stores,
         Symptom.NOT_SERVING: _is_not_serving(inputs),
         Symptom.NOT_COMMITTING: leads and waiting > 0 and now - progressed_at >= STUCK_AFTER,
@@ -113,7 +113,7 @@ def _own_symptoms(inputs: CheckInput, own: str) -> Iterator[SignAt]:
         Symptom.CANNOT_FORWARD: state.recent_opinion(now).cannot_forward,
         Symptom.PROBE_REFUSED: probe is not None and probe.result is WriteResult.CANT_TELL,
         Symptom.UNHEARD: _is_unheard(inputs),
-        "leader_lost": _leader(inputs) is None and node.leader_reported_at > NEVER,
+        Symptom.LEADER_LOST: _leader(inputs) is None and node.leader_reported_at > NEVER,
         Symptom.JUST_WOKEN: state.has_just_woken(now),
     }
     return ((own, symptom) for symptom, is_seen in symptoms.items() if is_seen)

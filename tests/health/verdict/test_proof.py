@@ -10,6 +10,7 @@ from raft_exporter.cluster.evidence import (
     RequestServed,
     Role,
     ServerOpinion,
+    Sign,
     StatusLost,
     TelemetryHeard,
 )
@@ -320,7 +321,7 @@ def test_a_voter_that_leaves_in_a_maintenance_pages_when_that_ends():
     sidecars.maintain("n3", at="n1")
     sidecars.run(3).stopped = {"n3"}
     sidecars.evidence |= {"n1": [smaller], "n2": [smaller]}
-    assert "quorum_at_risk" not in raised_names(sidecars.run(65))
+    assert raised_names(sidecars.run(65)) == set()
     sidecars["n1"].table.overrides.clear()
     assert "quorum_at_risk" in firing(sidecars.run(62))
 
@@ -439,3 +440,24 @@ def test_a_silent_host_may_restart_once_the_cluster_has_had_no_leader_for_a_whil
     sidecars.dead, sidecars.stopped = {"n5"}, {"n5"}
     sidecars.run(8).leader = ""
     assert sidecars.run(12).advice("n1", "n5").reasons == ()
+
+
+@pytest.mark.parametrize(("commit_age", "writes"), [(2.0, True), (20.0, None)])
+def test_a_recent_commit_that_the_server_reports_makes_up_for_the_leaders_sidecar(commit_age, writes):
+    sidecars = Sidecars()
+    sidecars.stopped, sidecars.status["n2"] = {"n1"}, {"commit_age": commit_age}
+    assert {verdict.writes for verdict in sidecars.run(10).verdicts()} == {writes}
+
+
+@examples(
+    "settings, cause",
+    {
+        "a rejected token": ({"refused_token": "The token is rejected."}, "token_refused"),
+        "another CA": ({"api_sign": Sign.OTHER_CA}, "untrusted"),
+    },
+)
+def test_the_page_says_why_the_sidecar_sees_no_leader(settings, cause):
+    story = Story.without_node()
+    story.table.inputs.up["node"], story.sidecar = False, SidecarStatus(**settings)
+    story.run(55.0, StatusLost(), every=1)
+    assert story.series["writes_unknown", ""].problem.cause.name == cause
