@@ -153,7 +153,7 @@ def test_the_ticket_of_the_last_sealed_pod_waits_when_the_others_find_it_after_a
     story.sidecar = replace(story.sidecar, introduction=PresumedMember("n3", "vault-2"))
     story.run(102, StatusLost(sealed=True), every=1)
     assert alerts(story) == set()
-    story.run(132, StatusLost(sealed=True), every=1)
+    story.run(163, StatusLost(sealed=True), every=1)
     assert alerts(story) == {("source_down", "n3", "vault-2")}
 
 

@@ -89,7 +89,7 @@ def test_a_sidecar_without_an_expected_size_reports_that_the_setting_is_off():
 
 def test_without_reports_the_restart_of_a_non_voter_assumes_nothing():
     sidecars = Sidecars(non_voters=1).configure(uses_reports=False)
-    sidecars.deaf = set(permutations(sidecars.stories, 2))
+    sidecars.never_heard(deaf=permutations(sidecars.stories, 2))
     advice = sidecars.run(8).advice("n4", "n4")
     assert (advice.safe, advice.unchecked) == (True, "")
     assert sidecars.advice("n2", "n2").unchecked

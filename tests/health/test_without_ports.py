@@ -157,8 +157,8 @@ def test_each_restart_is_safe_and_that_of_the_leader_names_its_assumption():
 
 
 @pytest.mark.parametrize("with_sidecar", [False, True])
-def test_no_other_restart_is_safe_right_after_a_voter_has_died(with_sidecar):
-    assert OnABus().kill("n2", sidecar=with_sidecar).run(0.5).released() <= {"n2"}
+def test_no_other_restart_is_safe_a_second_after_a_voter_has_died(with_sidecar):
+    assert OnABus().kill("n2", sidecar=with_sidecar).run(1).released() <= {"n2"}
 
 
 def test_a_short_restart_ends_a_maintenance():

@@ -79,8 +79,12 @@ class SlowFollowers:
 
     @property
     def is_inconclusive(self) -> bool:
-        """Whether a recent lag has another explanation, such as slow writes. That can hide a slow member."""
-        return any(not lag.is_unexplained for peer in self._lags for lag in self._within(peer, _LATELY))
+        """Whether a member that lags may be slow, although ``is_slow`` does not say so.
+
+        Slow writes can hide that, and a new sidecar has missed the start of the lag.
+        """
+        recent = ((peer, lag) for peer in self._lags for lag in self._within(peer, _LATELY))
+        return any(not lag.is_unexplained or peer not in self._kept_up for peer, lag in recent)
 
     def recent_lag(self, peer: str) -> float | None:
         """Return a member's largest lag of the last 20 s, in seconds. None if it was not seen to lag."""

@@ -18,7 +18,7 @@ def failed_links(witnesses: Witnesses, sights: Mapping[str, Sight]) -> LinkDiagn
         if view.refuses_probes and target in running
     }
     failed = {link for link in failing if link.source in running}
-    # The sidecar of a stopped server still shows at which end of a link the fault is, if any link works there.
+    # The sidecar of a stopped server still shows at which end of a link the fault is, if it has a link left.
     witnessed = {
         target
         for source, target in failing - failed

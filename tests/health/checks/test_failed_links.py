@@ -72,7 +72,8 @@ def test_no_voter_may_restart_while_one_cannot_connect():
     assert sidecars.advice("n3", "n2").reasons == (
         "New connections to the Raft port fail from n2 to n1 and n3. Open it, or a restarted server may not "
         "rejoin.",
-        f"One more failure may stop writes. {CANT_CONNECT} Repair that first: raft-exporter health shows how.",
+        f"One more failure may stop writes. {CANT_CONNECT} Repair that first: raft-exporter health shows "
+        "how.",
     )
     assert sidecars.advice("n3", "n1").reasons == (
         CANT_CONNECT,
