@@ -158,3 +158,10 @@ def test_a_voter_that_returns_with_a_new_id_and_needs_minutes_to_catch_up_sends_
     story.run(story.now + 150, *working, probe("new"), every=1.0)
     assert list(story.health.series) == labels == [("quorum_at_risk", "", ("n3",), False)]
     assert story.series["quorum_at_risk", ""].problem.title.endswith("new is back, but has not caught up.")
+
+
+def test_a_removed_voter_with_a_successor_at_its_address_leaves_only_a_vacant_seat():
+    story, new = with_dead_voter(3), replace(SERVERS[2], id="new", suffrage=Suffrage.NONVOTER)
+    run(story, 5, [1, 2], [3])
+    story.run(story.now + 5, Configuration((*SERVERS[:2], new)), leading(), *map(probe, ("n1", "n2", "new")))
+    assert {peer: fault.kind for peer, fault in story.verdict().moment.faults.items()} == {"n3": "left"}

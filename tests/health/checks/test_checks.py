@@ -162,7 +162,7 @@ def test_a_member_that_goes_offline_again_and_again_is_flapping(story):
 def test_a_leader_that_commits_nothing_is_a_problem(story):
     status = leading(last_log_index=20, commit_index=10)
     others = [probe(peer, last_log_index=20) for peer in ("n1", "n2", "n3")]
-    assert story.run(70.0, status, *others) == [(41.0, "leader_unresponsive n1"), (66.0, "commit_stalled")]
+    assert story.run(70.0, status, *others) == [(45.0, "leader_unresponsive n1"), (66.0, "commit_stalled")]
     assert names_all(story.summaries()[1], "commit", "10")
 
 
@@ -489,9 +489,9 @@ def test_a_node_that_can_tell_again_has_had_no_leader_only_since_then():
     """The token expired while the node led. Later it steps down, and an election begins."""
     story = Story()
     story.run(20.0, leading(), *ANSWERS)
-    story.run(90.0, replace(API, role=Role.UNKNOWN, leader_id=None), *ANSWERS)
-    assert story.run(93.0, replace(API, leader_id=""), *ANSWERS) == []
-    assert checks(story.run(99.0, replace(API, leader_id=""), *ANSWERS)) == ["no_leader"]
+    story.run(50.0, replace(API, role=Role.UNKNOWN, leader_id=None), *ANSWERS)
+    assert story.run(53.0, replace(API, leader_id=""), *ANSWERS) == []
+    assert checks(story.run(59.0, replace(API, leader_id=""), *ANSWERS)) == ["no_leader"]
 
 
 def test_a_refused_token_is_a_problem(story):
