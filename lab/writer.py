@@ -33,7 +33,7 @@ class Write(Span):
     """Whether the server sent the writer to another one, as a Vault standby does if it can't forward."""
 
 
-class DemoWriter:
+class Writer:
     """Writes through each server in a thread of its own, and appends every attempt to ``writes``."""
 
     def __init__(self, writes, timeline):

@@ -1,4 +1,4 @@
 """Reduces all that one sidecar knows to one coarse observation, which goes into the log.
 
-``observer.py`` puts it together. Only this folder, the checks of local faults and the histories read evidence.
+``observer.py`` puts it together.
 """

@@ -2,8 +2,7 @@
 
 from collections.abc import Iterator
 
-from raft_exporter.cluster.facts import NEVER
-from raft_exporter.cluster.states import Reason
+from raft_exporter.cluster.states import NEVER, Reason
 from raft_exporter.health.checks.check import CheckInput
 from raft_exporter.health.observing.observer import NOTICED_AFTER
 from raft_exporter.health.past import Topic
