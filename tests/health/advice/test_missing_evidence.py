@@ -3,8 +3,10 @@
 from raft_exporter.cluster.evidence import ServerOpinion, Sign
 from raft_exporter.health.advice.restart import restart_advice
 from raft_exporter.health.checks import CHECKS
-from tests.cluster.story import refused, unanswered, unreachable
-from tests.health.sidecars import Sidecars
+from raft_exporter.health.problems.problem import Phase
+from raft_exporter.health.write_sentences import WriteEffect
+from tests.cluster.story import gone, refused, unanswered, unreachable
+from tests.health.sidecars import ProbingSidecars, Sidecars
 
 OUTDATED = "The sidecar has not checked the cluster in the last seconds. Ask again in a few seconds."
 
@@ -79,3 +81,30 @@ def test_a_server_that_deletes_its_snapshots_may_not_restart_after_its_sidecar_h
     sidecars.stopped = {"n3"}
     assert "snapshots" in before[0]
     assert sidecars.run(10).advice("n1", "n3").reasons == before
+
+
+def test_a_voter_does_not_count_as_soon_as_its_own_sidecar_reports_it_as_down():
+    sidecars = Sidecars()
+    sidecars["n1"].take(gone("n3"))
+    assert sidecars.advice("n1", "n2").reasons[0] == "n3 is down, according to its sidecar."
+
+
+def test_a_voter_that_looks_dead_may_win_an_election_that_has_only_just_begun():
+    sidecars = Sidecars()
+    sidecars.dead, sidecars.stopped, sidecars.leader = {"n1"}, {"n1"}, ""
+    sidecars.block("n1", refused)
+    assert sidecars.run(5).advice("n2", "n1").reasons[0].startswith("The cluster has no leader.")
+    assert sidecars.run(5).advice("n2", "n1").safe
+
+
+def test_no_follower_may_restart_while_writes_may_stop():
+    sidecars = ProbingSidecars().run(5)
+    sidecars.evidence["n2"] = [ServerOpinion(failed_in_gossip=("n1",))]
+    assert sidecars.run(4).advice("n2", "n3").reasons[0].startswith(WriteEffect.MAY_STOP)
+
+
+def test_an_unverified_problem_of_a_non_voter_forbids_no_restart():
+    sidecars = Sidecars(non_voters=1).configure("n4", free_disk=0).run(50)
+    sidecars.stopped = {"n4"}
+    assert Phase.UNVERIFIED in {each.phase for each in sidecars.run(8)["n1"].active}
+    assert sidecars.advice("n1", "n2").safe

@@ -220,6 +220,7 @@ def test_a_voter_that_installs_a_snapshot_is_missing_and_has_time_for_it(evidenc
     has_sign = evidence[1].installing_snapshot
     assert all(names_all(each, "n3", "snapshot" if has_sign else "not caught up") for each in (risk, warning))
     assert {each.cause.name for each in story.active} == {"snapshot" if has_sign else "behind"}
+    assert advice(story, "n3").safe is not has_sign, "without a sign, the wait for a snapshot has ended"
     busy(story, 130.0, level)
     assert (story.names(), advice(story, "n2").safe) == (set(), True)
 
