@@ -874,3 +874,7 @@ def test_the_restarts_of_a_rolling_restart_do_not_add_up(story, heartbeat_timeou
         assert story.run(story.now + 9, IDLE, probe("n1"), probe(up), refused(down)) == []
         assert story.run(story.now + 3.25, IDLE, probe("n1"), probe(up), probe(down)) == []
     assert story.verdict().pending == ()
+
+
+def test_a_leader_that_sees_no_log_at_all_has_no_lagging_follower():
+    assert Story().run(5.0, leading(last_log_index=None, commit_index=None), *GREETINGS) == []

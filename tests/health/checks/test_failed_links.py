@@ -227,3 +227,10 @@ def test_an_outage_that_only_failed_links_cause_needs_no_voter_to_return():
     (page,) = (each for each in sidecars["n3"].active if each.pages)
     assert "No server can connect to the Raft port of another one." in page.title
     assert "must return" not in page.text
+
+
+def test_a_maintenance_at_one_end_of_a_failed_link_prevents_the_page():
+    sidecars = Sidecars(writes=True)
+    sidecars.maintain("n3")
+    sidecars.blocked = dict.fromkeys([("n2", "n3"), ("n3", "n2")], unreachable)
+    assert not any(story.series for story in sidecars.run(35).stories.values())
