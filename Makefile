@@ -48,6 +48,8 @@ EXAMINE = $(PYTHON_BIN) -m pytest tests/exam --maxschedchunk 1
 
 # The tier of each change: .ci/run.
 
+# The replays are one long file, so they get all cores.
+REPLAYS := tests/recordings/test_replays.py
 HAS_GO = $(shell PATH="$(PATH)" command -v go)
 
 .PHONY: test
@@ -55,7 +57,8 @@ test: setup ## Run the tests that need only Python, and the Go tests if Go is in
 	$(if $(HAS_GO),,$(if $(filter true 1,$(CI)),$(error Go is not installed, and CI requires it)))
 	@# While the Go tests wait, one process compiles the Python tests. Otherwise, each worker of pytest does it.
 	$(PYTHON_BIN) -m pytest --collect-only >/dev/null & $(if $(HAS_GO),cd $(RAFTNODE) && go test . $(OBSERVER) &&) wait
-	$(PYTHON_BIN) $(BY_FILE) --part quick $(ARGS)
+	$(PYTHON_BIN) $(BY_FILE) --part quick --ignore=$(REPLAYS) $(ARGS)
+	$(PYTHON_BIN) $(ON_ALL_CORES) --part quick $(REPLAYS)
 	@$(if $(HAS_GO),,echo "Left out: the Go tests. Go is not installed.")
 
 CORE := cluster health

@@ -209,7 +209,7 @@ def test_a_voter_that_works_behind_a_firewall_must_not_restart_while_another_one
     ]
     # A known limit: if the firewall drops, n2 looks like a host without power to n1. Its restart then counts
     # as a repair, which does not wait until n3 has kept up after its hang. The quorum remains.
-    known = [] if rejects else ["n1 about n2 after a dropout, 28.0 to 31.5 s"]
+    known = [] if rejects else ["n1 about n2 after a dropout, 28.0 to 30.0 s"]
     assert [each.text for each in check(*run(1010008, faults, end_of(faults)))] == known
 
 

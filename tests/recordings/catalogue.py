@@ -9,17 +9,13 @@ FOLDER = Path(__file__).parent
 
 
 class Entry(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
-    """``wrong`` has the answers that today's code gets wrong, each with the reason.
-
-    ``make test`` replays the ``quick`` ones, and the nightly tier the others.
-    """
+    """``wrong`` has the answers that today's code gets wrong, each with the reason."""
 
     name: str
     story: str
     steps: str = ""
     variant: str = ""
     has: str = ""
-    quick: bool = False
     wrong: dict[str, str] = {}
 
     @property

@@ -4,20 +4,16 @@
 
 vault-majority-killed:
   story: The leader and a follower are killed, and started again.
-  quick: true
   has: write_probe=1
 vault-follower-killed:
   story: A follower is killed, and a second host reboots while it is down.
-  quick: true
   has: wal=1,scrape_interval=15
 vault-restarts-and-hung-disk:
   story: The documented loop restarts and unseals each server, and then the leader's disk hangs.
-  quick: true
   steps: rolling-restart,leader-disk-hangs
   has: scrape_interval=15
 vault-leaders-pause:
   story: One leader after the other pauses, so that writes keep stopping.
-  quick: true
   has: scrape_interval=15
 vault-expiry-and-bad-patch:
   story: The certificates of five servers expire together, and later a patched server stays down.
@@ -53,8 +49,6 @@ vault-late-writes-no-reports:
 vault-revoked-token:
   story: The sidecars' token is revoked, the leader's disk hangs, and later the cluster is idle.
   has: write_probe=1
-  wrong:
-    RaftWritesUnknown is resolved. Writes work again, after less than a minute. All voters work. But the outage took 88 s: Without a token, the sidecars notice the outage late, and count only from then.
 vault-data-destroyed:
   story: Most servers lose their data, and the operator follows the recovery plan.
   has: write_probe=1
@@ -79,12 +73,10 @@ openbao-restarts-and-hung-disk:
   has: scrape_interval=15
 openbao-no-forwarding-and-no-quorum:
   story: No standby can forward a request, and later the leader and a follower are killed.
-  quick: true
   steps: standbys-cannot-forward,majority-killed
   has: scrape_interval=15
 openbao-reboots-and-power-failure:
   story: The hosts of the leaders reboot in turn, and later most hosts lose power.
-  quick: true
   steps: leaders-reboot,measured-power-failure
   has: write_probe=1,scrape_interval=15
 openbao-leader-killed:
@@ -136,7 +128,6 @@ openbao-leader-volume-hangs:
 
 consul-leader-isolated:
   story: The leader's host is cut off from the others.
-  quick: true
   has: write_probe=1
 consul-follower-killed:
   story: A follower is killed, beside an autopilot that removes dead servers.
@@ -157,11 +148,6 @@ consul-outgoing-blocked:
 consul-second-cluster:
   story: A server starts a second cluster.
   has: write_probe=1
-  wrong:
-    RaftQuorumAtRisk in second-cluster, but only 0 servers were away for 15 s without a maintenance: The sidecar of the server that rejoins opens an alert about the risk. It is sent when the alert about the two clusters ends.
-    RaftQuorumAtRisk in second-cluster, but all servers were back: The same page.
-    ? 'in second-cluster, that was not true in the last 21 s: RaftQuorumAtRisk: One more failure stops writes. A voter left the cluster. Run raft-exporter health on a host of the cluster to see the present state.'
-    : The same page.
 consul-gossip-blocked:
   story: A firewall blocks a server's gossip port.
   wrong:
@@ -183,7 +169,6 @@ nomad-refresh-beside-dead-voter:
   has: voters=5,scrape_interval=15
 nomad-restarts-and-hung-disk:
   story: The documented loop restarts each server, and then the leader's disk hangs.
-  quick: true
   steps: rolling-restart,leader-disk-hangs
   has: scrape_interval=15
 nomad-majority-killed:
@@ -236,10 +221,8 @@ nomad-new-token:
 
 go-follower-killed:
   story: A follower of a Go service is killed.
-  quick: true
 go-majority-killed:
   story: The leader and a follower of a Go service are killed.
-  quick: true
 go-leader-frozen:
   story: The leader of five nodes of a Go service is frozen.
   has: voters=5

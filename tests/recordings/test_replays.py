@@ -12,10 +12,7 @@ from tests.recordings.catalogue import CATALOGUE
 from tests.recordings.replayed import rated, replayed
 
 
-@pytest.mark.parametrize(
-    "name",
-    [pytest.param(name, marks=() if each.quick else pytest.mark.slow) for name, each in CATALOGUE.items()],
-)
+@pytest.mark.parametrize("name", CATALOGUE)
 def test_the_judges_find_only_the_known_wrong_answers(name):
     assert {each.text for each in replayed(name).violations} == CATALOGUE[name].wrong.keys()
 
