@@ -698,8 +698,6 @@ class Assessment(Struct, frozen=True):
     """How long the steps of a write take at the reporter's node."""
     database_size: Count | None = None
     """The bytes of the database of the reporter's server, without its free pages. None if that is unknown."""
-    forwarded_age: Age | None = None
-    """The seconds since a test last showed that the node's requests reach the leader. None without one."""
     history: ReportedHistory | None = None
     proofs: ReportedProofs | None = None
 

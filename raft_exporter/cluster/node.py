@@ -131,19 +131,6 @@ class Node:
         """Whether the status came from late answers of the API, and has not been lost since."""
         return self.status is not None and self.status.late_by > 0 and self.status_at > NEVER
 
-    def lateness(self, now: float) -> float:
-        """Return the age of the status if it is late, and otherwise 0.
-
-        A wait for an election is longer by this time, because such a status can't show the result yet.
-        """
-        return now - self.status_at if self.is_late else 0.0
-
-    def forwarded_age(self, now: float) -> float | None:
-        """Return the seconds since a test last showed that the node's requests reach the leader, or None."""
-        if self.status is None or self.status.forwarded_age is None or self.status_at == NEVER:
-            return None
-        return now - self.status_at + self.status.forwarded_age
-
     def main_loop_stopped(self, heartbeat_timeout: float, now: float, *, others: int) -> bool:
         """Return whether the node's telemetry still arrives, but shows no more activity of the main loop.
 

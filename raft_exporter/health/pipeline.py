@@ -223,7 +223,6 @@ class HealthChecks:
             write_probe=sidecar.write_probe,
             step_times=trends.steps.times,
             database_size=trends.snapshots.database_size,
-            forwarded_age=state.node.forwarded_age(now),
             proofs=trends.proofs.report(now),
             history=state.history.report(now),
             expected_voters=state.roster.configured or 0,

@@ -36,7 +36,12 @@ def test_apis_that_stop_answering_still_page():
     assert "writes_unknown" in problems(slow(sidecars, answers=None).run(65))
 
 
-def test_late_answers_are_not_ok():
+def test_late_answers_allow_no_restart_and_no_ok():
+    sidecars = slow(Sidecars(writes=True).run(30)).run(20)
+    assert (sidecars.released(), sidecars.statuses()) == (set(), {"unknown"})
+
+
+def test_late_answers_open_a_ticket():
     assert slow(Sidecars().run(30)).run(65).statuses() == {"warning"}
 
 

@@ -189,3 +189,9 @@ def test_an_outage_keeps_its_start_while_no_sidecar_runs():
 def test_a_sidecar_that_was_paused_for_an_hour_gets_the_start_of_an_outage_from_the_others():
     hosts = Hosts().run(2400, silent=["n3"]).run(1200, silent=["n3"], **NO_QUORUM).run(3, **NO_QUORUM)
     assert {host.second.past.of(Work.BLOCKED).lasted for host in hosts.hosts.values()} == {1202}
+
+
+def test_the_override_of_a_stalled_leader_does_not_end_the_page_about_a_lost_quorum():
+    muted = {"overridden": frozenset({"n2"})}
+    hosts = Hosts().run(10, **NO_QUORUM, **muted).run(10, **stalled("n2"), **muted)
+    assert hosts.alerts() == [("quorum_lost", "", (), False)]

@@ -210,7 +210,7 @@ def _writes_work(asked: RestartQuestion) -> Iterator[str]:
         return
     if not verdict.has_leader:
         yield f"The sidecar can't tell which server is the leader. {_OR_DOCTOR}"
-    elif not verdict.writes:
+    elif not verdict.writes or verdict.has_only_late_answers:
         yield f"The sidecar has no proof that writes work. {_OR_DOCTOR}"
     elif verdict.writes_may_stop:
         yield f"{WriteEffect.MAY_STOP} {REPAIR_FIRST}"

@@ -65,8 +65,7 @@ def next_alerts(
     named = {alert.opened.key for alert in alerts}
     by_subject = sorted(problems, key=lambda each: (not each.is_muted, each.key in named))
     present = {problem.subject: problem for problem in by_subject}
-    muted = {subject for subject, problem in present.items() if problem.is_muted}
-    alerts = [alert for alert in alerts if alert.opened.subject not in muted]
+    alerts = [alert for alert in alerts if not _is_muted(alert.opened, present.get(alert.opened.subject))]
     problems = [problem for problem in problems if not problem.is_muted]
     updated = (_updated(each, alerts, present.get(each.opened.subject), moment, now) for each in alerts)
     result = [alert for alert in updated if now - alert.needed_at < _held_for(alert, alerts)]
@@ -77,6 +76,13 @@ def next_alerts(
             is_proven = moment.is_proven or problem.local is not None
             result.append(Alert(problem, worsened, now, is_proven, problem, now, now, now))
     return tuple(result)
+
+
+def _is_muted(opened: PresentProblem, present: PresentProblem | None) -> bool:
+    """Return whether a mute ends an alert at once. A muted leader does not end the page about a quorum."""
+    if present is None or not present.is_muted:
+        return False
+    return present.key == opened.key or present.peer == opened.peer != ""
 
 
 def _updated(

@@ -13,7 +13,7 @@ from msgspec.structs import replace
 from raft_exporter.cluster.addresses import differ, host_of
 from raft_exporter.cluster.evidence import Sign
 from raft_exporter.cluster.roster import FAULT_TOLERANT
-from raft_exporter.cluster.states import Reason, State
+from raft_exporter.cluster.states import Reason
 from raft_exporter.health.checks.check import Cause, CheckInput
 from raft_exporter.health.history.log_lag import CATCH_UP_TIME
 from raft_exporter.health.inputs.signs import CHECK_VOLUME, MEANINGS, NO_INIT, Failure, signs_of
@@ -229,7 +229,7 @@ OFFLINE: Final = (
     *(REFUSED, SEALED, HOST_SILENT, MOVED, FROZEN, PROXY, STRANGER, OTHER_CLUSTER, RETURNING),
     *(MAY_LEAD, FIREWALL, REPLACED, SCALED_DOWN, STOPPED_AFTER_STALL, STARTING, API_CLOSED, *OBSERVED),
 )
-"""The causes of a member that is offline. :func:`why_offline` returns all except ``STARTING``."""
+"""The causes of a member that is offline, or on its way back. :func:`why_offline` chooses most of them."""
 LOST: Final = (*OFFLINE, *CATCHING_UP, FULL_DISK, DISK_WAS_FULL, NO_ENTRIES, CRASHES, NOT_FOLLOWING)
 """The causes of a member that the cluster can't rely on."""
 
@@ -306,10 +306,8 @@ def crash_sentences(inputs: CheckInput, peers: Collection[str]) -> list[str]:
 
 
 def why_offline(inputs: CheckInput, peer: str) -> Cause | None:
-    """Return why a member is in the state ``offline`` or ``recovering``."""
-    state, member = inputs.state, inputs.state.members[peer]
-    if member.detected.state is State.RECOVERING:
-        return RETURNING
+    """Return why a member is in the state ``offline``."""
+    state = inputs.state
     if (peer, Sign.REMOVED) in inputs.signs:
         return REMOVED  # such a server also calls itself sealed, but no key unseals it
     if (peer, Sign.NOT_JOINED) in inputs.signs:
@@ -392,17 +390,14 @@ def new_address(inputs: CheckInput, peer: str) -> str:
 def may_lead(inputs: CheckInput, peer: str) -> bool:
     """Return whether a hung voter may be the leader, while this node can't tell who leads.
 
-    The voter is not the leader in three cases:
+    The voter is not the leader in two cases:
 
-    - It has not finished starting.
     - Another sidecar names a different leader, or reports none.
     - Any log has changed since the voter began to hang. That shows a failover, because a new leader adds an
       entry.
     """
     member = inputs.state.members[peer]
     if inputs.leader.exists is not None or not (member.is_voter and member.hangs):
-        return False
-    if inputs.state.is_starting(peer, inputs.now):
         return False
     if any(
         each.leader not in {"", peer} or each.assessment.leaderless

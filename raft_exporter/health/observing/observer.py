@@ -99,6 +99,7 @@ def _own_symptoms(inputs: CheckInput, own: str) -> Iterator[SignAt]:
     still_answers = (node.is_late and state.node_up(now)) or inputs.is_never_initialized
     probe = sidecar.write_probe
     progressed_at = max(node.committed_at, node.settled_at)
+    is_down = state.own is not None and state.own.detected.down
     symptoms = {
         Symptom.COMMITS: _has_committed(inputs),
         Symptom.SEALED: is_sealed,
@@ -113,7 +114,7 @@ def _own_symptoms(inputs: CheckInput, own: str) -> Iterator[SignAt]:
         Symptom.CANNOT_FORWARD: state.recent_opinion(now).cannot_forward,
         Symptom.PROBE_REFUSED: probe is not None and probe.result is WriteResult.CANT_TELL,
         Symptom.UNHEARD: _is_unheard(inputs),
-        Symptom.LEADER_LOST: _leader(inputs) is None and node.leader_reported_at > NEVER,
+        Symptom.LEADER_LOST: _leader(inputs) is None and node.leader_reported_at > NEVER and not is_down,
         Symptom.JUST_WOKEN: state.has_just_woken(now),
     }
     return ((own, symptom) for symptom, is_seen in symptoms.items() if is_seen)

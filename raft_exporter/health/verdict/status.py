@@ -270,6 +270,8 @@ def _other_doubts(
         )
     if state.has_just_woken(now):
         yield Doubt(JUST_WOKEN)
+    if verdict.has_only_late_answers:
+        yield Doubt("The servers' APIs answer late, so this state may be outdated. Look for overload.")
     yield from _missing_sidecars(state, verdict)
     yield from _unreported_tickets(state, now)
     if not (verdict.problems or (verdict.pending and was_well)):

@@ -64,6 +64,12 @@ class Verdict:
         return self.alone or self.moment.writes.obstacle is Obstacle.ONE_PROBE_FAILS
 
     @property
+    def has_only_late_answers(self) -> bool:
+        """Whether this server's API answers late, and no other sidecar has a recent sign of a leader."""
+        is_late = self.inputs.state.node.is_late
+        return is_late and not any(each.report.has_leader for each in self.reports.recent.values())
+
+    @property
     def writes_may_stop(self) -> bool:
         """Whether writes work, although there is a problem that usually blocks them."""
         return bool(self.writes and self.moment.writes.obstacle)

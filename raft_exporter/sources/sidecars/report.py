@@ -158,7 +158,7 @@ _WIRE_NAMES: Final[dict[type[Struct], tuple[str, dict[str, str]]]] = {
         "_Assessment",
         {
             "database_size": "database_size_bytes",
-            **_in_seconds("uptime", "restart_time", "forwarded_age"),
+            **_in_seconds("uptime", "restart_time"),
         },
     ),
 }

@@ -108,7 +108,6 @@ REPORT = Report(
         ),
         step_times=StepTimes(store=0.004, append=0.01, busy=0.25, to_leader=0.002),
         database_size=4096,
-        forwarded_age=2.5,
         proofs=ReportedProofs(True, 1.5, True, 4.0, True),
         history=ReportedHistory(
             ("a",), 90, 89, True, True, Acceptance(17.0, "ann", "rebuild", True, ("a",), 4.0)
@@ -240,7 +239,6 @@ BODY = {
             "to_leader_seconds": 0.002,
         },
         "database_size_bytes": 4096,
-        "forwarded_age_seconds": 2.5,
         "proofs": {
             "sees_entries": True,
             "entry_age_seconds": 1.5,
