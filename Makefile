@@ -141,7 +141,7 @@ record: $(SECURED) build/raftnode ## Record a step of the examination for the re
 	$(PYTHON_BIN) -m tests.recordings "$(NAME)" --record $(if $(LOGS),--logs "$(LOGS)")
 
 .PHONY: mutants
-mutants: setup ## Plant small bugs in a module, and list those that its tests miss: MODULE=history/outages.py TESTS=...
+mutants: setup ## Plant small bugs in a module, and list those that its tests miss: MODULE=history/log_lag.py TESTS=...
 	@$(PYTHON_BIN) scripts/mutants.py "$(MODULE)" $(TESTS) $(ARGS)
 
 .PHONY: lint

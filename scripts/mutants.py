@@ -36,7 +36,7 @@ def find_module(name: str) -> Path:
     if len(found) > 1:
         raise UsageError(f"MODULE={name} matches several files: {', '.join(map(str, found))}")
     if not found:
-        raise UsageError(f"MODULE={name} is no file in {_PACKAGE}/, expected one like history/outages.py")
+        raise UsageError(f"MODULE={name} is no file in {_PACKAGE}/, expected one like history/log_lag.py")
     return found[0]
 
 
@@ -128,7 +128,7 @@ def run(module: Path, tests: Sequence[str], *, processes: int | None, again: boo
 def main(arguments: Sequence[str] | None = None) -> int:
     """Run the command, and return its exit code. Survivors are no failure, because some change no answer."""
     parser = argparse.ArgumentParser(prog="mutants", description=__doc__)
-    parser.add_argument("module", help="a file of the package, such as history/outages.py")
+    parser.add_argument("module", help="a file of the package, such as history/log_lag.py")
     parser.add_argument("tests", nargs="*", help="test files or folders (default: the nearest)")
     parser.add_argument("--survivors", action="store_true", help="test only the survivors of the last run")
     parser.add_argument("--processes", type=int, help="how many mutants run at once (default: one per core)")

@@ -16,8 +16,8 @@ def test_the_end_of_a_path_names_a_module(name):
 
 def test_the_nearest_tests_are_the_modules_own_or_else_those_that_import_it():
     assert mutants.find_tests(HISTORY / "entry_rate.py", []) == ["tests/health/history/test_entry_rate.py"]
-    assert "tests/health/history/test_outages.py" in mutants.find_tests(HISTORY / "writes.py", [])
-    assert mutants.find_tests(HISTORY / "writes.py", ["tests/health"]) == ["tests/health"]
+    assert "tests/health/advice/test_restart.py" in mutants.find_tests(HISTORY / "log_lag.py", [])
+    assert mutants.find_tests(HISTORY / "log_lag.py", ["tests/health"]) == ["tests/health"]
     with pytest.raises(mutants.UsageError, match="set TESTS"):
         mutants.find_tests(HISTORY / "new.py", [])
 

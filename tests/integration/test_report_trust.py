@@ -186,7 +186,7 @@ async def test_a_sidecar_without_a_secret_accepts_only_reports_from_others_witho
         await until(lambda: n1.rejected().get("unauthorized") and n2.rejected().get("unproved"))
 
 
-async def test_a_compromised_sidecar_can_only_falsify_its_last_contacts(tmp_path):
+async def test_a_compromised_sidecar_changes_no_member_no_address_and_no_override(tmp_path):
     """It knows the secret, and sends other members, other addresses and an override."""
     connections = 0
 
@@ -209,7 +209,7 @@ async def test_a_compromised_sidecar_can_only_falsify_its_last_contacts(tmp_path
         override = {"state": "online", "peer": "n3", "node": "n3", "author": "eve", "reason": "none"}
         body = json.dumps(
             {
-                "version": 1,
+                "version": 2,
                 "node": {"id": "n3"},
                 "members": [{"id": "n2", "silence_seconds": 100}],
                 "configuration": {

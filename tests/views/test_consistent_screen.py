@@ -10,8 +10,8 @@ from raft_exporter.views.cluster_view import cluster_view
 from raft_exporter.views.problems import problem_texts
 from raft_exporter.views.terminal.problems import EffectLine
 from tests.cluster.story import Story, probe, refused
+from tests.health.lost_data import taken_over
 from tests.health.sidecars import ProbingSidecars, Sidecars
-from tests.health.test_lost_data import taken_over
 
 CLAIMS = {
     True: ("Writes still work", "Writes work"),

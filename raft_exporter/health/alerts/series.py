@@ -17,7 +17,7 @@ from raft_exporter.health.alerts.weight import TextRank, Weight
 from raft_exporter.health.alerts.witness import Witness
 from raft_exporter.health.checks.check import Severity
 from raft_exporter.health.checks.node import NODE_ISOLATED, TEST_ALERT
-from raft_exporter.health.moment.writes import WORKING
+from raft_exporter.health.moment.writes import WORKING, Work
 from raft_exporter.health.outages import BETWEEN_OUTAGES
 from raft_exporter.health.past import Topic
 from raft_exporter.health.playback import Second
@@ -82,18 +82,24 @@ def witness_of(second: Second, *, is_member: bool = True) -> Witness:
 def repair_of(second: Second) -> Repair | None:
     """Return the value of ``raft_cluster_repair``, which ends the alerts of sidecars that have died.
 
-    If nothing has ended lately, those alerts are about something else, and must stay.
+    If nothing has ended lately, those alerts are about something else, and must stay. A repair still counts
+    during the next outage, or the last sample of a dead process would bring its good news back. It does not
+    count while the sidecars can't judge, because only those samples may keep a page open then.
     """
     moment, past = second.moment, second.past
+    if not moment.is_proven or moment.writes.work is Work.UNKNOWN:
+        return None
     troubles = (
         past.of(Topic.IN_DOUBT),
         past.of(Topic.AT_RISK),
         *(past.of(Topic.OUT, each) for each in moment.sights),
     )
-    has_ended = any(not each.is_true and each.calm < PAGE_RANGE for each in troubles)
-    if not has_ended or moment.writes.work not in WORKING or moment.writes.obstacle:
+    works = moment.writes.work in WORKING and not moment.writes.obstacle
+    # Before another outage, writes must have worked for long enough to make it a new one.
+    latest = past.now if works else past.of(Topic.WORKING).end - BETWEEN_OUTAGES
+    if not any(past.now - PAGE_RANGE < span.end <= latest for each in troubles for span in each.spans):
         return None
-    return Repair.WRITES if past.of(Topic.AT_RISK).calm < BETWEEN_OUTAGES else Repair.TOLERANCE
+    return Repair.TOLERANCE if works and past.of(Topic.AT_RISK).calm >= BETWEEN_OUTAGES else Repair.WRITES
 
 
 def sent_directly(series: Iterable[AlertSeries], second: Second) -> list[AlertSeries]:

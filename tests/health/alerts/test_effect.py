@@ -9,8 +9,8 @@ from raft_exporter.health.inputs.sidecar_status import SidecarStatus
 from raft_exporter.health.problems.folds import folds_of
 from raft_exporter.views.problems import problem_texts
 from tests.cluster.story import N1, N2, agreed, unanswered
+from tests.health.lost_data import taken_over
 from tests.health.sidecars import Sidecars
-from tests.health.test_lost_data import taken_over
 
 
 def effects(sidecars):

@@ -47,14 +47,14 @@ def test_the_next_leader_pages_only_if_it_stays_hung():
 
 
 @pytest.mark.slow
-def test_a_sidecar_that_restarts_between_two_hung_leaders_leaves_an_outdated_last_message():
-    """This is a known wrong answer: the rule keeps the last sample of the old process."""
+def test_a_sidecar_that_restarts_between_two_hung_leaders_leaves_no_outdated_last_message():
+    """The rule would keep the last sample of the old process, which says that writes work again."""
     sidecars = hang(work(hang(Watched(), "n1", 25), "n2", 20).restart("n3").run(10), "n2", 40)
     assert sidecars.sent() == ["RaftLeaderStalled n1"]
     first, second, first_end = sidecars.run(90).heard()
     assert (first.labels["peer"], second.labels["peer"]) == ("n1", "n2")
     assert first_end.identity == first.identity
-    assert first_end.resolution == "Writes work again, after less than a minute. All voters work."
+    assert first_end.resolution == NO_ALL_CLEAR
 
 
 @pytest.mark.slow
