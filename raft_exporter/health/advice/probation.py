@@ -173,15 +173,14 @@ def _crashes(restarts: int, of_others: Sequence[int]) -> int:
 
 
 def _joint_crashes(history: Mapping[str, Sequence[Gap]], peer: str) -> int:
-    """Return how often a voter has restarted together with another one, or 0 if that happened only once.
+    """Return how often a voter has restarted together with another one, or 0 if they failed together once.
 
     Voters that keep crashing together have equal numbers of restarts, as in rolling restarts. But a rolling
     restart waits for ``AFTER_RESTART`` seconds between two voters.
     """
-    others = [gap.ended for other, gaps in history.items() if other != peer for gap in gaps if gap.is_restart]
-    own = (gap.ended for gap in history.get(peer, ()) if gap.is_restart)
-    joint = sum(any(abs(ended - other) < AFTER_RESTART for other in others) for ended in own)
-    return joint if joint > 1 else 0
+    others = [gap.ended for other, gaps in history.items() if other != peer for gap in gaps]
+    joint = [gap for gap in history[peer] if any(abs(gap.ended - other) < AFTER_RESTART for other in others)]
+    return sum(gap.is_restart for gap in joint) if len(joint) > 1 else 0
 
 
 def _probations(gaps: Sequence[Gap], crashes: int) -> Iterator[Probation]:

@@ -136,3 +136,10 @@ def test_a_single_voter_that_restarts_twice_has_crashed():
 def test_one_of_two_voters_may_be_a_restart_ahead_of_the_other():
     past = past_with(*restarts("n1", 800, 900, 1000), *restarts("n2", 850, 950))
     assert probations(past, ["n1", "n2"]) == {"n1": Probation(1003, 3)}
+
+
+def test_voters_that_crash_together_after_an_outage_have_dropped_out():
+    outage = UNPROVEN, (Work.BLOCKED, "", 900, 910)
+    past = past_with(*outage, down(980, 995), down(980, 995, "n2"))
+    assert probations(past, VOTERS) == dict.fromkeys(("n2", "n3"), Probation(1025, 30))
+    assert probations(past_with(*outage, down(980, 995)), VOTERS) == {}
