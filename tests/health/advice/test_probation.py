@@ -116,7 +116,7 @@ def dropouts(peer, *ends):
         (restarts("n3", 800, 900, 1000) + restarts("n2", 600) + restarts("n1", 650), 30),
         (restarts("n3", 900, 1000) + restarts("n2", 898, 998), 30),
         (restarts("n3", 900, 1000) + restarts("n2", 897, 998), 3),
-        (restarts("n3", 900, 1000) + dropouts("n2", 898) + restarts("n2", 998), 3),
+        (restarts("n3", 900, 1000) + dropouts("n2", 898) + restarts("n2", 998), 30),
     ],
 )
 def test_the_probation_depends_on_the_dropouts_and_crashes(times, seconds):

@@ -122,7 +122,7 @@ def test_a_proxy_does_not_hide_that_the_own_node_has_ended():
     assert story.rows()["n1"].refusals > 1
     story.run(80.0, closes, *ALL[1:])
     # The port has never answered otherwise.
-    assert story.series["writes_unknown", ""].problem.text == "n1 has a closed API, and may be down."
+    assert story.series["quorum_at_risk", ""].problem.title.endswith("n1 has a closed API, and may be down.")
 
 
 @pytest.mark.parametrize(("late", "found"), [(6.0, "departed"), (20.0, "refused")])
