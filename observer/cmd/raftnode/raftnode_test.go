@@ -14,6 +14,7 @@ import (
 	"path/filepath"
 	"strings"
 	"sync/atomic"
+	"syscall"
 	"testing"
 	"time"
 
@@ -40,6 +41,9 @@ func init() { nextPort.Store(20000 + rand.Uint32N(10000)) }
 // freeAddress returns an unused address. It returns each address only once.
 func freeAddress(t *testing.T) string {
 	t.Helper()
+	// A process that another test starts meanwhile would keep the port open until its exec.
+	syscall.ForkLock.RLock()
+	defer syscall.ForkLock.RUnlock()
 	for range 100 {
 		l, err := net.Listen("tcp", fmt.Sprintf("127.0.0.1:%d", nextPort.Add(1)))
 		if err == nil {
