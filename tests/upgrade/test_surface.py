@@ -20,6 +20,7 @@ REMOVED = {
     "route GET /api/v1/report > .assessment.covering": "`assessment.covering`",
     "route GET /api/v1/report > .assessment.departed": "`assessment.departed`",
     "alert RaftReportersDisagree": "RaftReportersDisagree",
+    "route GET /api/v1/report > .assessment.forwarded_age_seconds": "`assessment.forwarded_age_seconds`",
     "route GET /api/v1/report > .checks": "`/api/v1/report`",
     **{f"route GET /api/v1/report > .assessment.{name}": "`/api/v1/report`" for name in CONCLUSIONS},
 }
