@@ -18,7 +18,7 @@ class Episodes:
 
     def __init__(self) -> None:
         self.open: dict[Key, Problem] = {}
-        """Each has all of its alerts so far, and the last time at which it was active in ``resolved_at``."""
+        """Each problem has all of its alerts so far. Its ``resolved_at`` is when it was last active."""
 
     def update(self, verdict: Verdict) -> tuple[list[Problem], list[Problem]]:
         """Return the problems that have begun, and those that have ended."""
@@ -68,7 +68,7 @@ def _replacement(problem: Problem, verdict: Verdict) -> str:
 
 
 def _goes_on_as(problem: Problem, other: Problem, *, is_own: bool) -> bool:
-    """Return whether the ``other`` problem continues this one. An outage hides no fault of the own host."""
+    """Return whether the ``other`` problem continues this one. An outage never replaces a local fault."""
     if problem.check.is_about_writes and other.check.is_about_writes:
         return True
     if problem.peer == other.peer != "" and problem.check.meaning.lowers_tolerance:

@@ -191,10 +191,8 @@ class HealthChecks:
         is_proven = (
             moment.is_proven and moment.writes.work is not Work.UNKNOWN and not moment.writes.is_assumed
         )
-        work, stuck_since = (
-            moment.writes.work in WORKING if is_proven else None,
-            self.trends.state_machine.stuck_since,
-        )
+        work = moment.writes.work in WORKING if is_proven else None
+        stuck_since = self.trends.state_machine.stuck_since
         for period in self._meter.update(state, inputs.now, work=work, stuck_since=stuck_since):
             self.writes.observe(period, offset)
 

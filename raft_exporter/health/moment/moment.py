@@ -127,7 +127,7 @@ def _still_stalled(witnesses: Witnesses, sights: Mapping[str, Sight]) -> list[st
 def _written_through(witnesses: Witnesses, sights: Mapping[str, Sight]) -> str:
     """Return the running leader that most voters name while their write probes work, or an empty text.
 
-    That outweighs the word of the leader's own sidecar, whose source can be wrong.
+    This takes precedence over the leader's own sidecar, whose data source can be wrong.
     """
     voters = (seen for node, seen in witnesses.seen.items() if node in witnesses.voters)
     named = Counter(seen.leader or "" for seen in voters if seen.probe in WORKED)

@@ -27,7 +27,7 @@ from raft_exporter.health.problems.present import WRITES, PresentProblem, cause_
 _ANY_OUTAGE: Final = 35
 """Seconds after which any outage pages. A write probe fails after 5 s, and routine work reaches 26 s."""
 _ANY_DOUBT: Final = 60 - COMMIT_COUNTS
-"""Seconds after which it pages that nothing shows whether writes work: a minute after the last commit."""
+"""Seconds for which the state of writes may be unknown. The page comes a minute after the last commit."""
 CONFIRMED: Final = 2
 """Seconds for which an obstacle must last in any case, because the observations arrive in any order."""
 _MUCH_BLOCKED: Final = 270
@@ -36,7 +36,7 @@ _MOST_RESTARTS: Final = 5
 """The most changes of the leader that a rolling restart explains, even in a larger cluster."""
 _SHORT_TERM: Final = 5
 _SHORT_TERMS_FOR: Final = 20
-"""It pages if no leader lasts ``_SHORT_TERM`` seconds for so many seconds."""
+"""A page is due if each leader lasts under ``_SHORT_TERM`` seconds, and that goes on for this long."""
 
 
 class _Row(NamedTuple):

@@ -93,7 +93,7 @@ def _of_connections(peer: str, witnesses: Witnesses) -> Cause | None:
 def _of_address(peer: str, witnesses: Witnesses) -> Cause | None:
     """Return the cause if a member does not run at its place in the Raft configuration.
 
-    Often only its own sidecar sees that, and the page covers the ticket that says so.
+    Often only the member's own sidecar sees the cause. The page must name it, because no ticket is sent.
     """
     if (peer, Symptom.AT_LOOPBACK) in witnesses.signs:
         return connections.LOOPBACK
