@@ -18,14 +18,18 @@ class Episodes:
 
     def __init__(self) -> None:
         self.open: dict[Key, Problem] = {}
-        """Each problem has all of its alerts so far. Its ``resolved_at`` is when it was last active."""
+        """Each problem has all of its alerts so far."""
+        self._active_at: dict[Key, float] = {}
+        """When each open problem was last active."""
 
     def update(self, verdict: Verdict) -> tuple[list[Problem], list[Problem]]:
         """Return the problems that have begun, and those that have ended."""
         now, before = verdict.inputs.now, self.open
-        active = {each.key: _continued(before.get(each.key), each, now) for each in verdict.active}
+        active = {each.key: _continued(before.get(each.key), each) for each in verdict.active}
         absent = [each for key, each in before.items() if key not in active]
-        self.open = active | {each.key: each for each in absent if now - each.resolved_at < _FLICKER}
+        recent = {key: at for key, at in self._active_at.items() if now - at < _FLICKER}
+        self._active_at = recent | dict.fromkeys(active, now)
+        self.open = active | {each.key: each for each in absent if each.key in recent}
         ended = [
             replace(each, phase=Phase.RESOLVED, resolved_at=now, replaced_by=_replacement(each, verdict))
             for each in absent
@@ -34,17 +38,17 @@ class Episodes:
         return [each for key, each in active.items() if key not in before], ended
 
 
-def _continued(before: Problem | None, problem: Problem, now: float) -> Problem:
+def _continued(before: Problem | None, problem: Problem) -> Problem:
     """Return a problem with its earlier alerts. It keeps its summary while its members only recover."""
     if before is None:
-        return replace(problem, resolved_at=now)
+        return problem
     known = {(each.missing, each.worsened) for each in before.alerts.values()}
     added = {at: each for at, each in problem.alerts.items() if (each.missing, each.worsened) not in known}
     is_outdated = problem.phase is Phase.UNVERIFIED or (
         problem.cause is not None and problem.cause.is_recovery
     )
     summary = before.summary if is_outdated else problem.summary
-    return replace(problem, summary=summary, alerts={**before.alerts, **added}, resolved_at=now)
+    return replace(problem, summary=summary, alerts={**before.alerts, **added})
 
 
 def _replacement(problem: Problem, verdict: Verdict) -> str:

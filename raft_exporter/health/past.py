@@ -242,16 +242,16 @@ def _of_cluster(moment: ClusterMoment) -> Iterator[str]:
     if not moment.witnesses.seen:
         yield Topic.UNSEEN
         return
-    work, obstacle, is_hesitating, is_assumed = moment.writes
+    work, obstacle = moment.writes.work, moment.writes.obstacle
     is_leader_silent = moment.sights.get(moment.leader or "") is Sight.SUSPECT
     topics = {
         work: True,
         obstacle or "": obstacle is not None,
         Topic.WORKING: work in WORKING,
-        Topic.ASSUMED: is_assumed,
+        Topic.ASSUMED: moment.writes.is_assumed,
         Topic.PROBED: bool(moment.probes),
         Topic.BAD: work in {Work.SLOW, Work.BLOCKED},
-        Topic.INTERRUPTED: work is Work.BLOCKED or is_hesitating or is_leader_silent,
+        Topic.INTERRUPTED: work is Work.BLOCKED or moment.writes.is_hesitating or is_leader_silent,
         Topic.IN_DOUBT: work is Work.BLOCKED or obstacle in DOUBTS,
         Topic.UNPROVEN: not moment.is_proven,
         Topic.AT_RISK: work is not Work.BLOCKED and moment.is_at_risk,

@@ -141,8 +141,8 @@ class HealthChecks:
         return {need: checks for need, checks in wanted.items() if checks}
 
     def _update(self, state: ClusterState, now: float) -> tuple[list[Problem], list[Problem]]:
-        work, _, is_hesitating, _ = self._preview.moment.writes
-        struggle = is_hesitating or work in {Work.SLOW, Work.BLOCKED}
+        writes = self._preview.moment.writes
+        struggle = writes.is_hesitating or writes.work in {Work.SLOW, Work.BLOCKED}
         self.trends.update(state, now, self.sidecar, writes_struggle=struggle)
         inputs = self._inputs(state, now)
         self._observe(inputs)

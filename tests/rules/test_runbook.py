@@ -10,7 +10,6 @@ import pytest
 
 from generators.reference import alerts_table
 from raft_exporter.cli import main
-from raft_exporter.cluster.thresholds import Thresholds
 from raft_exporter.health.checks import CHECKS
 from raft_exporter.health.checks.check import Subject
 from raft_exporter.views.metrics import METRICS, MetricType
@@ -95,10 +94,10 @@ def test_operations_names_the_other_alerts_that_an_override_mutes():
 
 
 def test_the_list_of_alerts_has_the_delay_and_the_name_of_each_check():
-    thresholds, rows = Thresholds.of(1.0), alert_rows(ALERTING)
+    rows = alert_rows(ALERTING)
     listed = {check.alert: rows[check.alert][1:] for check in CHECKS}
     assert listed == {
-        check.alert: [f"{check.raise_after(thresholds):g} s", f"`{check.name}`"] for check in CHECKS
+        check.alert: [f"{alerts_table.usual_wait(check):g} s", f"`{check.name}`"] for check in CHECKS
     }
 
 

@@ -20,7 +20,7 @@ from raft_exporter.health.checks.snapshots import NO_ROOM, SNAPSHOTS_DELETED
 from raft_exporter.health.checks.volume import ACCEPT_VOLUME, VOLUME_MISSING
 from raft_exporter.health.inputs.signs import Failure
 from raft_exporter.health.inputs.templates import TemplateContext, for_system
-from raft_exporter.health.moment.writes import Obstacle, Work
+from raft_exporter.health.moment.writes import OF_WRITE_PROBES, Obstacle, Work
 from raft_exporter.health.observing.cause_signs import without_name_server
 from raft_exporter.health.outages import last_outage
 from raft_exporter.health.problems.problem import Phase, Problem
@@ -186,15 +186,15 @@ def _no_problem_forbids(asked: RestartQuestion) -> Iterator[str]:
         return
     binding = (*asked.verdict.problems, *(each for each in asked.disabled if each.check.meaning.about_voters))
     problems = (each for each in binding if each.peer != asked.peer and each.check is not SEAL_FAILING)
-    work, obstacle, is_hesitating, _ = asked.verdict.moment.writes
+    writes = asked.verdict.moment.writes
     has_just_failed = last_outage(asked.verdict.past).calm < _CALM
     if forbidding := next(filter(_forbids_other_restarts, problems), None):
         yield f"{forbidding.title} {REPAIR_FIRST}"
-    elif obstacle in {Obstacle.PROBES_FAIL, Obstacle.PROBES_LATE}:
-        yield f"Writes fail through most servers. {_FIND_CAUSE}"
-    elif obstacle is Obstacle.ONE_PROBE_FAILS:
+    elif writes.obstacle is Obstacle.ONE_PROBE_FAILS:
         yield f"No write probe works, so writes may be blocked. {_FIND_CAUSE}"
-    elif has_just_failed and (is_hesitating or work is Work.SLOW):
+    elif writes.obstacle in OF_WRITE_PROBES:
+        yield f"Writes fail through most servers. {_FIND_CAUSE}"
+    elif has_just_failed and (writes.is_hesitating or writes.work is Work.SLOW):
         yield f"{STILL_SLOW} {_FIND_CAUSE}"
 
 

@@ -12,7 +12,7 @@ from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import Reason
 from raft_exporter.health.checks.check import HealthCheck, Restart
 from raft_exporter.health.checks.node import ADDRESS_CHANGED
-from raft_exporter.health.moment.writes import Obstacle
+from raft_exporter.health.moment.writes import OF_WRITE_PROBES, Obstacle
 from raft_exporter.health.pipeline import HealthChecks
 from raft_exporter.health.problems.problem import Problem
 from raft_exporter.health.verdict.standing import Absence, Standing
@@ -124,7 +124,7 @@ class RestartQuestion:
     def raft_works(self) -> bool | None:
         """Whether writes work by Raft's own state. A failing write probe alone must not allow a restart."""
         obstacle = self.verdict.moment.writes.obstacle
-        if obstacle in {Obstacle.PROBES_FAIL, Obstacle.PROBES_LATE, Obstacle.ONE_PROBE_FAILS}:
+        if obstacle in OF_WRITE_PROBES:
             return True
         is_unclear = self.verdict.writes_may_stop or obstacle is Obstacle.MOST_EXPIRED
         return None if is_unclear else self.verdict.writes

@@ -313,12 +313,25 @@ class CheckDelivery(Struct, frozen=True, kw_only=True):
     """The ``keep_firing_for`` in the check's alert rule, in seconds."""
 
 
+def after(multiple: float) -> Callable[[Thresholds], float]:
+    """Return a ``raise_after`` function for a delay of ``multiple`` times T.
+
+    T is the node's HeartbeatTimeout, limited to between 0.3 and 1 s.
+    """
+    return lambda thresholds: multiple * thresholds.unit
+
+
+def seconds(number: float) -> Callable[[Thresholds], float]:
+    """Return a ``raise_after`` function for a fixed delay, which does not depend on Raft's timeouts."""
+    return lambda _: number
+
+
 class HealthCheck(Struct, frozen=True, kw_only=True):
     """A kind of problem, with its texts and its alert.
 
-    A simple check needs only its ``condition``, and the fields without a default. The three groups at the end
-    are for checks that need a special data source, that concern the quorum or a maintenance, or whose alert
-    ends in an unusual way.
+    A simple check needs only its ``condition``, its ``raise_after``, and the fields without a default. The
+    three groups at the end are for checks that need a special data source, that concern the quorum or a
+    maintenance, or whose alert ends in an unusual way.
     """
 
     # The fields in this group say what the check is, and when it fires.
@@ -338,10 +351,10 @@ class HealthCheck(Struct, frozen=True, kw_only=True):
 
     None if the problem follows from the observations of all sidecars. ``health/problems`` then finds it.
     """
-    raise_after: Callable[[Thresholds], float]
+    raise_after: Callable[[Thresholds], float] = seconds(0)
     """Returns the seconds for which the condition must be true. See :func:`after` and :func:`seconds`.
 
-    Without a condition, this is only the usual wait that the docs show. ``health/problems`` has the rule.
+    A check without a condition has its wait in ``health/problems``.
     """
     show_pending: bool = False
     """Whether the problem is shown while it is pending.
@@ -408,16 +421,3 @@ class HealthCheck(Struct, frozen=True, kw_only=True):
         Such a problem also waits for ``cluster.restart_time``.
         """
         return self.meaning.caused_by_restart and not self.affects_writes
-
-
-def after(multiple: float) -> Callable[[Thresholds], float]:
-    """Return a ``raise_after`` function for a delay of ``multiple`` times T.
-
-    T is the node's HeartbeatTimeout, limited to between 0.3 and 1 s.
-    """
-    return lambda thresholds: multiple * thresholds.unit
-
-
-def seconds(number: float) -> Callable[[Thresholds], float]:
-    """Return a ``raise_after`` function for a fixed delay, which does not depend on Raft's timeouts."""
-    return lambda _: number

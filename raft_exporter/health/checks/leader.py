@@ -19,7 +19,6 @@ from raft_exporter.health.checks.check import (
     seconds,
 )
 from raft_exporter.health.checks.needs import COMMITS, LEADER, MAIN_LOOPS, REQUESTS, has_status
-from raft_exporter.health.history.write_meter import STUCK
 from raft_exporter.health.inputs.signs import MEANINGS, Failure
 from raft_exporter.health.inputs.templates import IF_SAFE
 from raft_exporter.health.write_sentences import WriteEffect
@@ -72,7 +71,6 @@ NO_LEADER: Final = HealthCheck(
     alert="RaftNoLeader",
     severity=Severity.CRITICAL,
     restart=Restart.NO_OTHER,
-    raise_after=lambda thresholds: thresholds.no_leader_after,
     summary="The cluster has no leader.",
     solved="The cluster had no steady leader.",
     step=f"{_SEE_LOGS} If elections fail, check the network between them.",
@@ -88,7 +86,6 @@ LEADER_STALLED: Final = HealthCheck(
     alert="RaftLeaderStalled",
     severity=Severity.CRITICAL,
     restart=Restart.FIRST,
-    raise_after=lambda thresholds: thresholds.leader_stalled_after,
     summary="The leader {member} is stalled.",
     solved="The leader {member} was stalled.",
     step="Run kill -9 on the server process of {member}, so that the others elect a new leader. A normal "
@@ -170,7 +167,6 @@ LEADER_UNRESPONSIVE: Final = HealthCheck(
     alert="RaftLeaderUnresponsive",
     severity=Severity.CRITICAL,
     restart=Restart.FIRST,
-    raise_after=seconds(10),
     summary="The leader {member} is not serving requests.",
     solved="The leader {member} was not serving requests.",
     step=f"{causes.SEE_LOG} As a last resort, restart the server {IF_SAFE}.",
@@ -190,7 +186,6 @@ APPLY_STALLED: Final = HealthCheck(
     alert="RaftApplyStalled",
     severity=Severity.CRITICAL,
     restart=Restart.FIRST,
-    raise_after=seconds(STUCK),
     summary="The leader {member} is not applying entries.",
     solved="The leader {member} was not applying entries.",
     step=f"{causes.SEE_LOG} Then restart it {IF_SAFE}, so that another member takes over.",

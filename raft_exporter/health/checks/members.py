@@ -41,7 +41,7 @@ from raft_exporter.health.inputs.templates import IF_SAFE
 from raft_exporter.health.observing.voter_input import VoterInput
 from raft_exporter.health.write_sentences import WriteEffect
 
-_WITHOUT_ENTRIES: Final = 9.5
+WITHOUT_ENTRIES: Final = 9.5
 """Seconds for which a member's log must stand still behind the leader's to count as stalled.
 
 Some followers report their log only every 5 s. With this value, three reports with the same index, which span
@@ -69,7 +69,6 @@ PEER_OFFLINE: Final = HealthCheck(
     alert="RaftPeerOffline",
     severity=Severity.WARNING,
     restart=Restart.NOT_COUNTED,
-    raise_after=lambda thresholds: thresholds.join_grace,
     summary="{member} is offline.",
     solved="{member} was offline.",
     step=f"{causes.SEE_LOG} Then start the server if it is not running.",
@@ -92,7 +91,6 @@ PEER_STALLED: Final = HealthCheck(
     alert="RaftNodeStalled",
     severity=Severity.WARNING,
     restart=Restart.NOT_COUNTED,
-    raise_after=lambda thresholds: thresholds.join_grace,
     summary="{member} is running, but its Raft is stalled.",
     solved="{member} was stalled.",
     step="Run raft-exporter doctor on {member}. If it is installing a snapshot, do not restart it. "
@@ -114,7 +112,7 @@ def log_stalled_since(inputs: CheckInput, member: Member) -> float | None:
     """
     exceeded_at = inputs.trends.log.exceeded_at(member.last_log_index, inputs.now)
     since = max(exceeded_at, member.log_changed_at, member.returned_at)
-    return since if member.log_at - since >= _WITHOUT_ENTRIES and has_answered(member, inputs.now) else None
+    return since if member.log_at - since >= WITHOUT_ENTRIES and has_answered(member, inputs.now) else None
 
 
 REPLICATION_STALLED: Final = HealthCheck(
@@ -122,7 +120,6 @@ REPLICATION_STALLED: Final = HealthCheck(
     alert="RaftReplicationStalled",
     severity=Severity.WARNING,
     restart=Restart.NOT_COUNTED,
-    raise_after=lambda thresholds: _WITHOUT_ENTRIES + thresholds.join_grace,
     summary="{member} is not receiving log entries.",
     solved="{member} was not receiving log entries.",
     step=causes.NO_ENTRIES.step,
@@ -193,7 +190,6 @@ PEER_FLAPPING: Final = HealthCheck(
     alert="RaftPeerFlapping",
     severity=Severity.WARNING,
     restart=Restart.ANY,
-    raise_after=seconds(0),
     summary="{member} keeps going offline.",
     solved="{member} kept going offline.",
     step=_WHY_OFFLINE,
@@ -207,7 +203,6 @@ PEER_UNREACHABLE: Final = HealthCheck(
     alert="RaftPartialPartition",
     severity=Severity.WARNING,
     restart=Restart.NOT_COUNTED,
-    raise_after=after(5.5),
     summary="{member} is running, but not all nodes can reach it.",
     solved="Connections to or from {member} failed.",
     step="Find the broken link with raft-exporter status --details. Then check the routes and firewalls on "
@@ -312,7 +307,6 @@ LEADER_UNSTABLE: Final = HealthCheck(
     alert="RaftLeaderChurn",
     severity=Severity.WARNING,
     restart=Restart.ANY,
-    raise_after=seconds(0),
     summary="The leader keeps changing.",
     solved="The leader kept changing.",
     step="Run raft-exporter doctor on the last leader to see why it stepped down. Then check for "

@@ -56,7 +56,6 @@ NODE_ISOLATED: Final = HealthCheck(
     alert="RaftNodeIsolated",
     severity=Severity.WARNING,
     restart=Restart.NOT_COUNTED,
-    raise_after=after(10),
     summary="{member} can't reach a majority of the voters.",
     solved="{member} could not reach a majority of the voters.",
     step="Check network and power: open the console of the other voters. If a host is off, {boot}. "

@@ -22,7 +22,6 @@ from raft_exporter.health.checks.check import (
     Restart,
     Severity,
     Subject,
-    after,
     seconds,
 )
 from raft_exporter.health.checks.needs import has_status
@@ -120,7 +119,6 @@ QUORUM_LOST: Final = HealthCheck(
     alert="RaftQuorumLost",
     severity=Severity.CRITICAL,
     restart=Restart.NO_OTHER,
-    raise_after=after(2),
     summary="The quorum is lost.",
     solved="The quorum was lost.",
     step="Start the voters that are down. {unseal_too} Then run raft-exporter doctor on {member} to see the "
@@ -216,7 +214,6 @@ QUORUM_AT_RISK: Final = HealthCheck(
     alert="RaftQuorumAtRisk",
     severity=Severity.CRITICAL,
     restart=Restart.NO_OTHER,
-    raise_after=lambda thresholds: thresholds.join_grace,
     summary="",
     stated_effect=WriteEffect.ONE_MORE_STOPS,
     solved="One more failure would have stopped writes.",

@@ -16,7 +16,6 @@ from raft_exporter.health.checks.check import (
     HealthCheck,
     Restart,
     Severity,
-    seconds,
 )
 from raft_exporter.health.checks.needs import COMMIT_TIMES
 from raft_exporter.health.inputs.durations import briefly
@@ -207,7 +206,6 @@ COMMIT_SLOW: Final = HealthCheck(
     alert="RaftCommitSlow",
     severity=Severity.WARNING,
     restart=Restart.ANY,
-    raise_after=seconds(COMMITS_SLOW_FOR),
     summary="",
     stated_effect=WriteEffect.SLOW,
     solved="Writes were slow.",

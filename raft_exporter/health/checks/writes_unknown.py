@@ -19,7 +19,6 @@ from raft_exporter.health.checks.check import (
     HealthCheck,
     Restart,
     Severity,
-    seconds,
 )
 from raft_exporter.health.checks.node import (
     OF_LOGIN,
@@ -105,7 +104,6 @@ WRITES_UNKNOWN: Final = HealthCheck(
     alert="RaftWritesUnknown",
     severity=Severity.CRITICAL,
     restart=Restart.NO_OTHER,
-    raise_after=seconds(60),
     summary="No sidecar can see a leader.",
     stated_effect=WriteEffect.MAY_BE_BLOCKED,
     solved="This sidecar could not tell whether writes work.",

@@ -55,6 +55,8 @@ class Obstacle(StrEnum):
 
 DOUBTS: Final = frozenset({Obstacle.ONE_PROBE_FAILS, Obstacle.LEADER_UNSEEN, Obstacle.LEADER_UNWATCHED})
 """The obstacles that only hide whether writes work."""
+OF_WRITE_PROBES: Final = frozenset({Obstacle.PROBES_FAIL, Obstacle.PROBES_LATE, Obstacle.ONE_PROBE_FAILS})
+"""The obstacles that only the write probes show. By its own state, Raft works."""
 
 
 class WriteStatus(NamedTuple):

@@ -24,9 +24,11 @@ from raft_exporter.health.problems.present import LINKS, RISK, PresentProblem, m
 _DETECTED_AFTER: Final = 2
 """Seconds that the failure detector needs. They count toward each wait."""
 _LINK_WAIT: Final = 22
-"""Seconds for which a link must fail. TCP is slow to notice that it works again."""
+"""Seconds for which a link must fail to put the quorum at risk. TCP is slow to notice that it works again."""
+LINK_TICKET_WAIT: Final = 5
+"""Seconds until a failed link is confirmed."""
 _CONFIRMED: Final = 3
-_ISOLATION_WAIT: Final = 10
+ISOLATION_WAIT: Final = 10
 """Seconds until an isolation is confirmed. Its ticket then lets that of the other sidecars arrive first."""
 
 _PATIENCE: Final = {
@@ -77,7 +79,7 @@ def _isolations(moment: ClusterMoment, past: Past) -> Iterator[PresentProblem]:
     """Yield a ticket for each node that is cut off. One sidecar can't prove that the quorum is lost."""
     if moment.is_alone and Sight.UNREACHABLE in moment.sights.values():
         lasted = min(past.of(topic).lasted for topic in (Topic.UNPROVEN, Work.BLOCKED))
-        active_in, restart_in = _ISOLATION_WAIT - lasted, moment.witnesses.settings.restart_time - lasted
+        active_in, restart_in = ISOLATION_WAIT - lasted, moment.witnesses.settings.restart_time - lasted
         # Nothing overrules the page of the only sidecar.
         due_in = inf if moment.is_only_sidecar else max(active_in, restart_in) + 2 * TICKET_WAIT
         for node in moment.witnesses.seen:
@@ -195,7 +197,8 @@ def _has_failed_for(link: tuple[str, str], past: Past) -> float:
 def _links(moment: ClusterMoment, past: Past) -> Iterator[PresentProblem]:
     if failed := moment.links.failed:
         lasted = min(_has_failed_for(link, past) for link in failed)
-        yield _ticket(LINKS, PEER_UNREACHABLE, _main_suspect(moment, past), past.now - lasted, 5 - lasted)
+        suspect = _main_suspect(moment, past)
+        yield _ticket(LINKS, PEER_UNREACHABLE, suspect, past.now - lasted, LINK_TICKET_WAIT - lasted)
 
 
 def _main_suspect(moment: ClusterMoment, past: Past) -> str:

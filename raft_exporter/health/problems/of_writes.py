@@ -1,6 +1,7 @@
 """The one problem about writes: they are blocked, may stop, keep stopping, or can't be checked."""
 
 from collections.abc import Iterator
+from functools import partial
 from itertools import pairwise
 from math import inf
 from typing import Final, NamedTuple
@@ -14,6 +15,7 @@ from raft_exporter.health.checks.check import Cause, HealthCheck, Subject
 from raft_exporter.health.checks.leader import APPLY_STALLED, LEADER_STALLED, LEADER_UNRESPONSIVE, NO_LEADER
 from raft_exporter.health.checks.quorum import QUORUM_LOST
 from raft_exporter.health.checks.writes_unknown import WRITES_UNKNOWN
+from raft_exporter.health.history.write_meter import STUCK
 from raft_exporter.health.inputs.write_probe import FAILED_AFTER
 from raft_exporter.health.moment.moment import ClusterMoment
 from raft_exporter.health.moment.witnesses import most_common
@@ -26,8 +28,22 @@ from raft_exporter.health.problems.present import WRITES, PresentProblem, cause_
 
 _ANY_OUTAGE: Final = 35
 """Seconds after which any outage pages. A write probe fails after 5 s, and routine work reaches 26 s."""
-_ANY_DOUBT: Final = 60 - COMMIT_COUNTS
-"""Seconds for which the state of writes may be unknown. The page comes a minute after the last commit."""
+_ANY_DOUBT: Final = 60
+"""Seconds after the last commit for which the state of writes may be unknown."""
+_STALLED: Final = 3
+"""Seconds for which a leader's main loop may hang. Its heartbeats go on, so no election would end that."""
+_FREEZE_NOTICED_AFTER: Final = 1
+"""Seconds that a leader has been frozen at least when the sidecars notice it."""
+_REFUSING: Final = 10
+"""Seconds for which a leader may turn its clients away, or leave them without an answer."""
+_NO_COMMITS: Final = 40
+"""Seconds for which entries may wait for their commit. A failover can take about 30 s."""
+_RECONNECT: Final = 25
+"""Seconds that the followers get to forward requests to a new leader."""
+_NO_CONNECTION: Final = 6
+"""Seconds for which new connections to a running leader may fail."""
+_LEADER_MISSED: Final = 0.55
+"""The part of an election's time in which followers miss a leader that is cut off: 3 HeartbeatTimeouts."""
 CONFIRMED: Final = 2
 """Seconds for which an obstacle must last in any case, because the observations arrive in any order."""
 _MUCH_BLOCKED: Final = 270
@@ -43,31 +59,42 @@ class _Row(NamedTuple):
     """An obstacle pages after ``wait`` seconds, and ``elections`` times the time for an election."""
 
     check: HealthCheck
-    wait: float
+    wait: float = 0.0
     elections: float = 0.0
+    noticed_after: float = 0.0
+    """The seconds of that wait which pass before the obstacle shows."""
     cause: Cause | None = None
 
+    def pages_after(self, election: float) -> float:
+        """Return the seconds from the start of the fault to its page."""
+        return self.wait + self.elections * election
 
-_ROWS: Final = {
+
+_unresponsive: Final = partial(_Row, LEADER_UNRESPONSIVE)
+ROWS: Final = {
     Obstacle.QUORUM_LOST: _Row(QUORUM_LOST, CONFIRMED),
-    Obstacle.NO_LEADER: _Row(NO_LEADER, 0, 1),
-    Obstacle.LEADER_FROZEN: _Row(LEADER_STALLED, -1, 1),
-    Obstacle.LEADER_STALLED: _Row(LEADER_STALLED, 3),
-    Obstacle.MOST_EXPIRED: _Row(LEADER_UNRESPONSIVE, 10, cause=leader.MOST_EXPIRED),
-    Obstacle.NOT_SERVING: _Row(LEADER_UNRESPONSIVE, 10 - NOTICED_AFTER),
-    Obstacle.NOT_APPLYING: _Row(APPLY_STALLED, 30 - STUCK_AFTER),
-    Obstacle.NOT_COMMITTING: _Row(LEADER_UNRESPONSIVE, 40 - STUCK_AFTER, cause=leader.NO_COMMITS),
-    Obstacle.NOT_FORWARDED: _Row(LEADER_UNRESPONSIVE, 25),
-    Obstacle.LEADER_UNREACHABLE: _Row(LEADER_UNRESPONSIVE, 6, 0.55, connections.PORT_OF_LEADER),
-    Obstacle.LEADER_FAILED_IN_GOSSIP: _Row(LEADER_UNRESPONSIVE, 10, cause=connections.GOSSIP_OF_LEADER),
-    Obstacle.LEADER_REFUSES_CLIENTS: _Row(LEADER_UNRESPONSIVE, 10),
-    Obstacle.LEADER_API_DOWN: _Row(LEADER_UNRESPONSIVE, 10 - NOTICED_AFTER, cause=leader.API_DOWN),
-    Obstacle.PROBES_FAIL: _Row(LEADER_UNRESPONSIVE, _ANY_OUTAGE, cause=leader.PROBES_FAIL),
-    Obstacle.PROBES_LATE: _Row(LEADER_UNRESPONSIVE, _ANY_OUTAGE, cause=leader.TOO_SLOW),
+    Obstacle.NO_LEADER: _Row(NO_LEADER, elections=1),
+    # The followers of a frozen leader usually replace it by themselves.
+    Obstacle.LEADER_FROZEN: _Row(LEADER_STALLED, elections=1, noticed_after=_FREEZE_NOTICED_AFTER),
+    Obstacle.LEADER_STALLED: _Row(LEADER_STALLED, _STALLED),
+    Obstacle.MOST_EXPIRED: _unresponsive(_REFUSING, cause=leader.MOST_EXPIRED),
+    Obstacle.NOT_SERVING: _unresponsive(_REFUSING, noticed_after=NOTICED_AFTER),
+    Obstacle.NOT_APPLYING: _Row(APPLY_STALLED, STUCK, noticed_after=STUCK_AFTER),
+    Obstacle.NOT_COMMITTING: _unresponsive(_NO_COMMITS, noticed_after=STUCK_AFTER, cause=leader.NO_COMMITS),
+    Obstacle.NOT_FORWARDED: _unresponsive(_RECONNECT),
+    Obstacle.LEADER_UNREACHABLE: _unresponsive(
+        _NO_CONNECTION, _LEADER_MISSED, cause=connections.PORT_OF_LEADER
+    ),
+    Obstacle.LEADER_FAILED_IN_GOSSIP: _unresponsive(_REFUSING, cause=connections.GOSSIP_OF_LEADER),
+    Obstacle.LEADER_REFUSES_CLIENTS: _unresponsive(_REFUSING),
+    Obstacle.LEADER_API_DOWN: _unresponsive(_REFUSING, noticed_after=NOTICED_AFTER, cause=leader.API_DOWN),
+    Obstacle.PROBES_FAIL: _unresponsive(_ANY_OUTAGE, cause=leader.PROBES_FAIL),
+    Obstacle.PROBES_LATE: _unresponsive(_ANY_OUTAGE, cause=leader.TOO_SLOW),
     Obstacle.ONE_PROBE_FAILS: _Row(WRITES_UNKNOWN, _ANY_OUTAGE, cause=writes_unknown.OWN_PROBE_FAILS),
-    Obstacle.LEADER_UNSEEN: _Row(WRITES_UNKNOWN, _ANY_DOUBT),
-    Obstacle.LEADER_UNWATCHED: _Row(WRITES_UNKNOWN, _ANY_DOUBT),
+    Obstacle.LEADER_UNSEEN: _Row(WRITES_UNKNOWN, _ANY_DOUBT, noticed_after=COMMIT_COUNTS),
+    Obstacle.LEADER_UNWATCHED: _Row(WRITES_UNKNOWN, _ANY_DOUBT, noticed_after=COMMIT_COUNTS),
 }
+"""The check, the wait and the cause of each obstacle."""
 
 
 def find(moment: ClusterMoment, past: Past) -> Iterator[PresentProblem]:
@@ -84,8 +111,8 @@ def find(moment: ClusterMoment, past: Past) -> Iterator[PresentProblem]:
 
 
 def _of_obstacle(obstacle: Obstacle, moment: ClusterMoment, past: Past) -> PresentProblem:
-    row, work, lasted = _ROWS[obstacle], moment.writes.work, past.of(obstacle).lasted
-    wait = row.wait + row.elections * moment.witnesses.settings.election
+    row, work, lasted = ROWS[obstacle], moment.writes.work, past.of(obstacle).lasted
+    wait = row.pages_after(moment.witnesses.settings.election) - row.noticed_after
     since, doubt = past.now - lasted, past.of(Topic.IN_DOUBT)
     if obstacle in DOUBTS:
         # A new sidecar beside a sealed server may see the only one. Prometheus then believes the others.
@@ -94,7 +121,8 @@ def _of_obstacle(obstacle: Obstacle, moment: ClusterMoment, past: Past) -> Prese
     elif work in WORKING:
         due_in = wait + BETWEEN_OUTAGES - lasted  # the probes' last successes may be from before the fault
     else:
-        due_in = min(wait - lasted, _ANY_DOUBT - doubt.since(past.of(Topic.PAGED).end).lasted)
+        without_commit = COMMIT_COUNTS + doubt.since(past.of(Topic.PAGED).end).lasted
+        due_in = min(wait - lasted, _ANY_DOUBT - without_commit)
     if work is Work.BLOCKED:
         outage = past.of(Work.BLOCKED).episode(BETWEEN_OUTAGES).total
         since, due_in = last_outage(past).start, min(due_in, _ANY_OUTAGE - outage)

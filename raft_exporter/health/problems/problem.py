@@ -78,6 +78,7 @@ class Problem(Struct, frozen=True, kw_only=True):
     alerts: Mapping[float, OpenedAlert] = {}
     """The problem's own alerts, by the time at which each began. Empty if another alert covers it."""
     resolved_at: float = 0.0
+    """When the problem has ended. Only a resolved one has this time."""
     replaced_by: str = ""
     """For a problem that has ended without a repair: the check that has taken its place, or ``OVERRIDE``."""
 

@@ -53,10 +53,10 @@ class Verdict:
     @property
     def writes(self) -> bool | None:
         """Whether clients can write through most servers. None if that is unknown."""
-        work, _, _, is_assumed = self.moment.writes
-        if self.alone or work is Work.UNKNOWN or (is_assumed and self.moment.leader is None):
+        writes = self.moment.writes
+        if self.alone or writes.work is Work.UNKNOWN or (writes.is_assumed and self.moment.leader is None):
             return None
-        return work in WORKING
+        return writes.work in WORKING
 
     @property
     def suspects_outage(self) -> bool:
