@@ -268,3 +268,14 @@ def test_leader_churn_names_the_servers_that_went_offline():
     assert ticket.notifies
     assert ticket.title == "The leader keeps changing, and servers keep going offline."
     assert all(words in ticket.step for words in ("doctor on n1", "n2", "overload", "Planned restarts"))
+
+
+def test_a_confirmed_risk_stays_critical_while_the_voter_returns():
+    cluster = Sidecars(writes=True).configure(restart_time=300.0).run(30)
+    cluster.dead = {"n3"}
+    assert cluster.run(60).statuses() == {"critical"}
+    cluster.dead, cluster.not_following = set(), {"n3"}
+    assert {status for _ in range(20) for status in cluster.run(1).statuses()} == {"critical"}
+    assert not any(story.series for story in cluster.stories.values())
+    cluster.not_following = set()
+    assert cluster.run(20).statuses() == {"ok"}

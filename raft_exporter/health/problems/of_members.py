@@ -117,6 +117,13 @@ def _grace_left(peer: str, moment: ClusterMoment, past: Past) -> float:
     return max(left, _PATIENCE[fault.kind] - past.of(kind_topic(fault.kind), peer).since(out.start).total)
 
 
+def _was_overdue(peer: str, moment: ClusterMoment, past: Past) -> bool:
+    """Return whether a member's fault would be confirmed without the time in which it has been returning."""
+    out = _away(peer, past)
+    returning = sum(past.of(kind_topic(kind), peer).since(out.start).total for kind in _PATIENCE)
+    return out.total - returning >= moment.witnesses.settings.grace - _DETECTED_AFTER
+
+
 def restart_left(peer: str, moment: ClusterMoment, past: Past) -> float:
     """Return the seconds that a stopped member still has for its restart. Negative if it has none.
 
@@ -150,6 +157,8 @@ def _risk(moment: ClusterMoment, past: Past) -> Iterator[PresentProblem]:
     excused |= moment.witnesses.out_of_service - named
     grace = {peer: _grace_left(peer, moment, past) for peer in named}
     restart = {peer: max(grace[peer], restart_left(peer, moment, past)) for peer in named}
+    # The steps of a return delay the page. But a confirmed risk must not turn into "ok" before it ends.
+    shown = {peer: min(grace[peer], 0) if _was_overdue(peer, moment, past) else grace[peer] for peer in named}
     at_risk = past.of(Topic.AT_RISK)
     confirmed_in = max(_CONFIRMED - at_risk.lasted, 10 - at_risk.last(60).total)
     active_in, restart_in, due_in = (
@@ -164,7 +173,7 @@ def _risk(moment: ClusterMoment, past: Past) -> Iterator[PresentProblem]:
         due_in,
         missing=tuple(sorted(named)),
         joined=tuple(sorted(peer for peer in named if _is_joining(peer, moment, past))),
-        active_in=active_in,
+        active_in=max(_risky_in(moment, excused, shown, links), confirmed_in),
         restart_in=restart_in if restart_in > active_in else 0.0,
         is_muted=is_muted,
     )
