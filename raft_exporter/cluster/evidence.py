@@ -530,6 +530,13 @@ class SidecarPaused(Struct, frozen=True, tag=True):
     """The time that the observed clock has left out."""
 
 
+class Introduction(Struct, frozen=True, tag=True):
+    """Another sidecar has named the voters, and the member ``node`` that belongs on this host."""
+
+    node: str
+    servers: tuple[Server, ...]
+
+
 class ReportedLog(Struct, frozen=True):
     """The last log index and the term of a node, as its own sidecar knew them ``age`` seconds ago."""
 
@@ -796,4 +803,5 @@ Evidence = (
     | ServerOpinion
     | ClusterIdentity
     | SidecarPaused
+    | Introduction
 )

@@ -4,7 +4,8 @@ With it, a member that was offline is still offline after the sidecar restarts. 
 creates these records, ``storage`` keeps them, and ``ClusterState.restore`` reads them.
 """
 
-from typing import Final
+from collections.abc import Iterable
+from typing import Final, Self
 
 from msgspec import Struct
 
@@ -53,3 +54,10 @@ class Memory(Struct, frozen=True):
 
     node: str | None
     members: tuple[RememberedMember, ...]
+
+    @classmethod
+    def of_servers(cls, node: str, servers: Iterable[Server]) -> Self:
+        """Return a memory that has only the members' ids and addresses."""
+        return cls(
+            node, tuple(RememberedMember(each, State.UNKNOWN, Reason.RESTORED, 0.0) for each in servers)
+        )

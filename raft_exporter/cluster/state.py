@@ -21,6 +21,7 @@ from raft_exporter.cluster.evidence import (
     Evidence,
     HeartbeatFailed,
     HeartbeatsAnswered,
+    Introduction,
     LeaderChanged,
     LeaderHeard,
     MainLoopWorked,
@@ -160,6 +161,7 @@ class ClusterState:
             ServerOpinion: self.node.add_opinion,
             ClusterIdentity: self.history.identity.take,
             SidecarPaused: self._resume,
+            Introduction: self._take_introduction,
         }
         self._update_members(now)
 
@@ -1008,6 +1010,15 @@ class ClusterState:
             self._reported_heartbeat_timeout = identity.heartbeat_timeout
             self.thresholds = Thresholds.of(identity.heartbeat_timeout, self.thresholds.policy)
         self._update_members(now)
+
+    def _take_introduction(self, introduction: Introduction, now: float) -> None:
+        """Use another sidecar's members in place of the stored ones, which this sidecar lacks.
+
+        Without a leader, Vault names neither its id nor the members. A sidecar that starts without its
+        database during an outage could otherwise fetch no report, and so not get its past from the others.
+        """
+        if self.node.id is None and not self.knows_members:
+            self.restore(Memory.of_servers(introduction.node, introduction.servers), 0.0, now)
 
     def _take_configuration(self, configuration: Configuration, now: float) -> None:
         if not configuration.servers:

@@ -293,13 +293,18 @@ def came_through_socket(request: web.Request) -> bool:
     return transport is not None and isinstance(transport.get_extra_info("sockname"), str)
 
 
+def signature_of(request: web.Request) -> VerifiedRequest | None:
+    """Return the verified signature of a request for a report. None if it has none."""
+    return request.get(_SIGNED_REQUEST)
+
+
 @web.middleware
 async def prove_answer(request: web.Request, handler: Handler) -> web.StreamResponse:
     """Add the digest of the pass to a report, and sign it if the request was signed. That includes errors."""
     response = await handler(request)
     if digest := request.get(_PASS_DIGEST):
         response.headers[DIGEST_HEADER] = digest
-    signed = request.get(_SIGNED_REQUEST)
+    signed = signature_of(request)
     if signed is not None and isinstance(response, web.Response) and isinstance(response.body, bytes):
         response.headers[HEADER] = signed.proof(response.status, response.body)
     return response

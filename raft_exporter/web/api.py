@@ -45,7 +45,7 @@ from raft_exporter.views.cluster_view import ClusterView
 from raft_exporter.views.discovery import TargetGroup, with_own_address
 from raft_exporter.views.member_lookup import find_members, why_not_one, with_addresses
 from raft_exporter.views.wording import names
-from raft_exporter.web.access import REPORT, Access, came_through_socket
+from raft_exporter.web.access import REPORT, Access, came_through_socket, signature_of
 
 DEFAULT_EVENTS: Final = 100
 
@@ -80,8 +80,8 @@ class Parts(Struct, frozen=True, kw_only=True):
     """Is called with each override that a person sets or clears, and each loss that a person accepts."""
     unnamed_node: Callable[[], UnnamedNode] = lambda: UNKNOWN_NODE
     """Returns the answer that other sidecars get in place of a report while this node's id is unknown."""
-    introduce: Callable[[str], object] = str
-    """Is called with a header of another sidecar's request for a report.
+    introduce: Callable[[str, bool], object] = lambda _header, _is_proved: None
+    """Is called with a header of another sidecar's request for a report, and whether it has a valid HMAC.
 
     The header names the member that the other sidecar expects at this address. If the node does not report
     its own id, this sidecar learns from the header which member its node is.
@@ -187,7 +187,9 @@ class Handlers:
     async def _report(self, request: web.Request) -> web.Response:
         body = await self._parts.report(WHOLE_LOG in request.query)
         if body is None:
-            self._parts.introduce(request.headers.get(introductions.HEADER, ""))
+            member, signed = request.headers.get(introductions.HEADER, ""), signature_of(request)
+            proofs = request.headers.get(introductions.PROOF_HEADER, "")
+            self._parts.introduce(member, signed is not None and signed.proves_introduction(member, proofs))
             body = msgspec.json.encode(self._parts.unnamed_node())
             return web.Response(status=503, body=body, content_type="application/json")
         return web.Response(body=body, content_type="application/json")

@@ -2,6 +2,8 @@
 
 import pytest
 
+from raft_exporter.cluster.evidence import Introduction
+from raft_exporter.cluster.state import ClusterState
 from tests.health.sidecars import Sidecars
 
 
@@ -53,3 +55,22 @@ def test_a_problem_goes_on_while_no_sidecar_runs():
     cluster = with_dead_n2(6)
     cluster.stopped |= {"n2", "n3"}
     assert ages(restart(cluster, 60).run(6)) == {"quorum_at_risk": 73, "peer_offline": 73}
+
+
+def test_a_sidecar_whose_server_names_no_members_gets_the_outage_from_the_others():
+    cluster = Sidecars().run(30)
+    cluster.dead, cluster.leader = {"n1", "n2"}, ""
+    cluster.run(40)
+    (before,) = (each for each in cluster["n3"].active if each.check.name == "quorum_lost")
+    cluster.restart("n3")
+    cluster["n3"].table = ClusterState(cluster["n3"].table.thresholds, (), cluster.now)
+    cluster["n3"].take(Introduction("n3", cluster.servers[:3]))
+    cluster.run(5)
+    (after,) = (each for each in cluster["n3"].active if each.check.name == "quorum_lost")
+    assert (after.since, cluster.statuses()) == (before.since, {"critical"})
+
+
+def test_an_introduction_does_not_replace_what_the_server_has_said():
+    cluster = Sidecars()
+    cluster["n3"].take(Introduction("n4", cluster.servers))
+    assert (cluster["n3"].table.node.id, set(cluster["n3"].table.members)) == ("n3", {"n1", "n2", "n3"})

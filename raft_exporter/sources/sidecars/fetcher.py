@@ -192,10 +192,12 @@ class ReportFetcher(FetchLoop):
             return body, proved
 
     def _headers(self, signed: OutgoingRequest | None) -> dict[str, str]:
+        member = self._callbacks.introduction() if self._lacks_id else ""
         optional = {
             "Authorization": signed.authorization if signed else "",
             PASS_HEADER: self._callbacks.own_pass,
-            introductions.HEADER: self._callbacks.introduction() if self._lacks_id else "",
+            introductions.HEADER: member,
+            introductions.PROOF_HEADER: signed.prove_introduction(member) if signed and member else "",
         }
         return _HEADERS | {name: value for name, value in optional.items() if value}
 

@@ -25,6 +25,7 @@ HEADER: Final = "Raft-Report-Proof"
 _REQUEST_LABEL: Final = b"raft-exporter report question 1"
 _ANSWER: Final = b"raft-exporter report answer 1"
 _OVERRIDES: Final = b"raft-exporter overrides 1"
+_INTRODUCTION: Final = b"raft-exporter introduction 1"
 _NONCE_BYTES: Final = 16
 MIN_SECRET: Final = 16
 """The minimum length of a secret. The receiver of a signed request could guess a shorter one offline."""
@@ -56,6 +57,10 @@ class OutgoingRequest:
         """Return whether the HMAC of a response is valid for one of the secrets."""
         return any(_same(proof, asked.proof(status, body)) for asked in self._asked)
 
+    def prove_introduction(self, header: str) -> str:
+        """Return the HMACs that bind a ``Raft-Member`` header to this request, one for each secret."""
+        return ",".join(asked.introduction_proof(header) for asked in self._asked)
+
 
 class VerifiedRequest:
     """A request whose signature is valid. The server uses it to sign its response with the same secret."""
@@ -69,6 +74,16 @@ class VerifiedRequest:
     def proof(self, status: int, body: bytes) -> str:
         """Return the HMAC for the response header :data:`HEADER`."""
         return _mac(self._secret, _ANSWER, b"%s\n%d\n%s" % (self._about, status, body))
+
+    def introduction_proof(self, header: str) -> str:
+        """Return the HMAC of a ``Raft-Member`` header in this request."""
+        text = header.encode("utf-8", "surrogateescape")
+        return _mac(self._secret, _INTRODUCTION, b"%s\n%s" % (self._about, text))
+
+    def proves_introduction(self, header: str, proofs: str) -> bool:
+        """Return whether one of the HMACs is valid for a ``Raft-Member`` header in this request."""
+        expected = self.introduction_proof(header)
+        return any(_same(proof, expected) for proof in proofs.split(","))
 
 
 def verify_request(authorization: str | None, keys: Secrets) -> VerifiedRequest | None:

@@ -1,10 +1,14 @@
 """A sidecar without a report learns from the others which member its node is."""
 
+from urllib.parse import urlencode
+
 import pytest
 
-from raft_exporter.cluster.evidence import Configuration, Server
+from raft_exporter.cluster.evidence import Configuration, Introduction, Server, StatusLost
 from raft_exporter.health.inputs.introduction import PresumedMember
+from raft_exporter.runtime.secret import Secret
 from raft_exporter.sources.sidecars.introductions import Introductions, header_for
+from raft_exporter.sources.sidecars.proof import OutgoingRequest, verify_request
 from tests.cluster.story import N1, N2, Story, leading, probe, refused
 
 POD = Server("id & more", "vault-2.vault-internal:8201")
@@ -58,3 +62,37 @@ def test_another_id_does_not_replace_one_that_is_still_confirmed():
     for now, peer, expected in ((0, "n3", "n3"), (14, "n4", "n3"), (15, "n4", "n4")):
         pod.take(HEADER.replace("n3", peer), now)
         assert pod.current(now).id == expected
+
+
+def header_during_an_outage():
+    story = Story(N1, N2, POD)
+    story.run(5, leading(), probe("n1"), probe("n2"), probe(POD.id))
+    assert "servers" not in header_for(story.table, POD.id, story.now)
+    story.run(10, StatusLost(), refused("n1"), refused("n2"), probe(POD.id))
+    return header_for(story.table, POD.id, story.now)
+
+
+def test_without_a_leader_a_header_with_a_proof_names_the_members():
+    header = header_during_an_outage()
+    assert on_vault_2().take(header, 0, is_proved=True) == Introduction(POD.id, (N1, N2, POD))
+    assert on_vault_2().take(header, 0) is None
+    assert Introductions(lambda _: False).take(header, 0, is_proved=True) is None
+
+
+@pytest.mark.parametrize("servers", ["", "[", "[]", '[{"id":"n3"}]', '[{"id":"n\\u001b3","address":"a:1"}]'])
+def test_invalid_members_are_ignored(servers):
+    pod = on_vault_2()
+    assert pod.take(f"{HEADER}&{urlencode({'servers': servers})}", 0, is_proved=True) is None
+    assert pod.current(0).id == "n3"
+
+
+def test_a_proof_is_valid_only_for_its_header_its_request_and_a_shared_secret():
+    old, new = Secret("the secret before"), Secret("the secret afterwards")
+    request, other = OutgoingRequest((new, old)), OutgoingRequest((new, old))
+    proofs = request.prove_introduction(HEADER)
+    for secret in (old, new):
+        signed = verify_request(request.authorization, (secret,))
+        assert signed.proves_introduction(HEADER, proofs)
+        assert not signed.proves_introduction(f"{HEADER}&servers=[]", proofs)
+        assert not signed.proves_introduction(HEADER, other.prove_introduction(HEADER))
+        assert not signed.proves_introduction("\udcff", "")
