@@ -16,7 +16,7 @@ import tempfile
 import time
 from collections.abc import AsyncIterator, Awaitable, Callable, Coroutine, Sequence
 from pathlib import Path
-from typing import Any, Final
+from typing import Any, Final, NamedTuple
 
 import aiohttp
 import click
@@ -72,6 +72,13 @@ class Figure(Struct, frozen=True):
     compared_with: str
 
 
+class _Running(NamedTuple):
+    """The current sidecar and that of the baseline, and their members."""
+
+    sidecars: tuple[Program, Program]
+    clusters: list[Members]
+
+
 class Setup(Struct, frozen=True):
     """What all measurements share. ``baseline`` is a commit, and ``home`` takes all files."""
 
@@ -82,6 +89,10 @@ class Setup(Struct, frozen=True):
     session: aiohttp.ClientSession
     members: int
     """The size of a large cluster."""
+
+    def clusters(self, size: int, voters: int | None = None) -> list[Members]:
+        """Return the members for the current sidecar, and those for the baseline."""
+        return [Members(size, voters), Members(size, voters, baseline_source(self.baseline, self.home))]
 
     def sidecars(self, name: str, members: Sequence[Members]) -> list[Program]:
         """Return the current sidecar and that of the baseline, each with its own members."""
@@ -109,7 +120,7 @@ def compare(name: str, pairs: Sequence[tuple[float, float]], compared_with: str)
 async def measure_idle(setup: Setup) -> list[Figure]:
     """Measure CPU time and disk writes while three members are healthy and nothing changes."""
     session, commit = setup.session, f"commit {setup.baseline}"
-    clusters = [Members(3), Members(3)]
+    clusters = setup.clusters(3)
     async with contextlib.AsyncExitStack() as stack:
         for members in clusters:
             await stack.enter_async_context(members.serving())
@@ -187,7 +198,7 @@ async def _compare_scrapes(
 
 async def measure_memory(setup: Setup) -> list[Figure]:
     """Measure the resident memory of new processes after many scrapes."""
-    clusters = [Members(3), Members(3)]
+    clusters = setup.clusters(3)
     async with clusters[0].serving(), clusters[1].serving():
         resident = []
         for program in (*setup.sidecars("memory", clusters), blackbox(clusters[0].raft.values(), setup.home)):
@@ -204,7 +215,7 @@ async def measure_memory(setup: Setup) -> list[Figure]:
 
 async def measure_start(setup: Setup) -> list[Figure]:
     """Measure the time and the CPU time from the start to the first scrape, and the time to stop."""
-    clusters = [Members(3), Members(3)]
+    clusters = setup.clusters(3)
     passed, cpu, stopped = [], [], []
     async with clusters[0].serving(), clusters[1].serving():
         ours, baseline = setup.sidecars("start", clusters)
@@ -225,22 +236,24 @@ async def measure_start(setup: Setup) -> list[Figure]:
 
 
 async def measure_members(setup: Setup) -> list[Figure]:
-    """Measure CPU time and memory of a voter's sidecar in a large cluster, relative to a small one."""
-    session, programs, size = setup.session, [], setup.members
-    async with contextlib.AsyncExitStack() as stack:
-        for members in (Members(setup.members, _VOTERS), Members(3)):
-            await stack.enter_async_context(members.serving())
-            program = sidecar(f"members-{len(members.ids)}", current_source(setup.home), members, setup.home)
-            await stack.enter_async_context(program.serving(session))
-            await stack.enter_async_context(_meanwhile(members.ask_for_reports(program.url)))
-            await stack.enter_async_context(_meanwhile(_repeat(program, session, GUIDE.scrape_interval)))
-            programs.append(program)
-        await asyncio.sleep(_WARM_UP)
-        cpu = [await _cpu_rates(programs, setup.seconds) for _ in range(setup.n)]
-        large, small = (usage(program.pid).resident for program in programs)
+    """Measure the CPU time, the memory and the sent reports of a voter's sidecar in a healthy cluster."""
+    size = setup.members
+    async with _scraped(setup, size=size, down=0, voters=_VOTERS) as (sidecars, clusters):
+        before = [members.answer_bytes for members in clusters]
+        cpu = [await _cpu_rates(sidecars, setup.seconds) for _ in range(setup.n)]
+        memory = [usage(program.pid).resident for program in sidecars]
+        sent = [
+            (members.answer_bytes - earlier) / 1000 / (setup.n * setup.seconds)
+            for members, earlier in zip(clusters, before, strict=True)
+        ]
+    measured = {
+        f"CPU with {size} members, ms per second": cpu,
+        f"memory with {size} members, MB": [memory],
+        f"sent reports with {size} members, kB per second": [sent],
+    }
     return [
-        compare(f"CPU with {size} members, ms per second", [(one, other) for one, other in cpu], "3 members"),
-        compare(f"memory with {size} members, MB", [(large, small)], "3 members"),
+        compare(name, [(ours, baseline) for ours, baseline in pairs], f"commit {setup.baseline}")
+        for name, pairs in measured.items()
     ]
 
 
@@ -255,19 +268,26 @@ async def measure_many_down(setup: Setup) -> list[Figure]:
 
 
 async def _cpu_after_failure(setup: Setup, *, down: int, voters: int) -> list[Figure]:
-    async with (
-        _after_failure(setup, size=setup.members, down=down, voters=voters) as (ours, baseline),
-        _meanwhile(_repeat(ours, setup.session, GUIDE.scrape_interval)),
-        _meanwhile(_repeat(baseline, setup.session, GUIDE.scrape_interval)),
-    ):
-        cpu = [await _cpu_rates((ours, baseline), setup.seconds) for _ in range(setup.n)]
+    async with _scraped(setup, size=setup.members, down=down, voters=voters) as (sidecars, _):
+        cpu = [await _cpu_rates(sidecars, setup.seconds) for _ in range(setup.n)]
     name = f"CPU with {down} of {setup.members} members down, ms per second"
     return [compare(name, [(rates[0], rates[1]) for rates in cpu], f"commit {setup.baseline}")]
 
 
+@contextlib.asynccontextmanager
+async def _scraped(setup: Setup, *, size: int, down: int, voters: int) -> AsyncIterator[_Running]:
+    """Like :func:`_running`, with a scrape of each sidecar at the usual interval."""
+    async with (
+        _running(setup, size=size, down=down, voters=voters) as running,
+        _meanwhile(_repeat(running.sidecars[0], setup.session, GUIDE.scrape_interval)),
+        _meanwhile(_repeat(running.sidecars[1], setup.session, GUIDE.scrape_interval)),
+    ):
+        yield running
+
+
 async def measure_all_down(setup: Setup) -> list[Figure]:
     """Measure the CPU time of a scrape while all three members are down."""
-    async with _after_failure(setup, size=3, down=3) as sidecars:
+    async with _running(setup, size=3, down=3) as (sidecars, _):
         measured = await _compare_scrapes(setup, sidecars, _SCRAPES[3])
     return [
         compare(f"CPU per scrape with all 3 members down, {encoding}, ms", pairs, f"commit {setup.baseline}")
@@ -276,11 +296,11 @@ async def measure_all_down(setup: Setup) -> list[Figure]:
 
 
 @contextlib.asynccontextmanager
-async def _after_failure(
+async def _running(
     setup: Setup, *, size: int, down: int, voters: int | None = None
-) -> AsyncIterator[tuple[Program, Program]]:
-    """Run the current sidecar and that of the baseline. The context opens after members have failed."""
-    clusters = [Members(size, voters), Members(size, voters)]
+) -> AsyncIterator[_Running]:
+    """Run the current sidecar and that of the baseline. Yield after ``down`` members have failed."""
+    clusters = setup.clusters(size, voters)
     async with contextlib.AsyncExitStack() as stack:
         for members in clusters:
             await stack.enter_async_context(members.serving())
@@ -290,9 +310,9 @@ async def _after_failure(
             await stack.enter_async_context(_meanwhile(members.ask_for_reports(program.url)))
         await asyncio.sleep(_SETTLE)
         for members in clusters:
-            members.kill(members.ids[-down:])
+            members.kill(members.ids[size - down :])
         await asyncio.sleep(_CONFIRM)
-        yield ours, baseline
+        yield _Running((ours, baseline), clusters)
 
 
 MEASUREMENTS: Final[dict[str, Callable[[Setup], Awaitable[list[Figure]]]]] = {
@@ -413,8 +433,8 @@ def lay_out(figures: Sequence[Figure]) -> str:
     "--members",
     default=50,
     show_default=True,
-    type=click.IntRange(min=_VOTERS + 1),
-    help="Size of a large cluster.",
+    type=click.IntRange(min=3),
+    help="Size of the cluster for members, one-down and many-down.",
 )
 @click.option("--server", type=click.Choice(list(SYSTEMS)), help="Measure the cost for this system.")
 @click.option(

@@ -6,9 +6,11 @@ One real sidecar is part of this cluster. It probes all members and exchanges re
 import asyncio
 import contextlib
 import json
+import sys
 import time
 from collections.abc import AsyncIterator, Iterable
 from functools import partial
+from pathlib import Path
 from typing import Final
 
 import aiohttp
@@ -16,6 +18,7 @@ import msgpack
 from aiohttp import web
 from msgspec.structs import replace
 
+from bench.shared.checkout import output_of
 from raft_exporter.cluster.evidence import Assessment, Configuration, Report, ReportedMember, Server, Suffrage
 from raft_exporter.cluster.observation import (
     LogChange,
@@ -40,15 +43,25 @@ _ANSWERS: Final = ReportedMember(
 )
 """Real ages have as many digits."""
 _REFUSES: Final = ReportedMember("", silence=60.0, refusals=60, refused_for=60.0, port_answered=True)
+_PRINT_REPORTS: Final = """
+import json, sys
+from bench.footprint.members import Members
+raft, voters, down = json.loads(sys.argv[1])
+members = Members(len(raft), voters)
+members.raft, members._down = raft, set(down)
+print(json.dumps({peer: members._report(peer).decode() for peer in raft}))
+"""
 
 
 class Members:
     """The members of a cluster: the node of the real sidecar, and others with a simulated sidecar each.
 
     The first ``voters`` vote, by default all. ``probes`` and ``reports`` count the received requests.
+    A sidecar ignores reports of another format. So for a sidecar of another version, ``source`` has that
+    version's files, which then write the reports.
     """
 
-    def __init__(self, size: int, voters: int | None = None) -> None:
+    def __init__(self, size: int, voters: int | None = None, source: Path | None = None) -> None:
         self.ids = [f"n{number}" for number in range(1, size + 1)]
         self.voters = set(self.ids[:voters])
         self.raft: dict[str, str] = {}
@@ -57,6 +70,8 @@ class Members:
         self.reports = 0
         self.answers = 0
         """The reports that the real sidecar has returned."""
+        self.answer_bytes = 0
+        self._source = source
         self._writers: dict[asyncio.StreamWriter, str] = {}
         self._ports: dict[str, asyncio.Server] = {}
         self._down: set[str] = set()
@@ -127,7 +142,8 @@ class Members:
                 await asyncio.sleep(interval - (time.monotonic() + phase * interval) % interval)
                 with contextlib.suppress(aiohttp.ClientConnectionError, aiohttp.ClientPayloadError):
                     async with session.get(url + _REPORT) as answer:
-                        await answer.read()
+                        body = await answer.read()
+                    self.answer_bytes += len(body)
                     self.answers += 1
 
     def _server(self, peer: str) -> Server:
@@ -154,24 +170,28 @@ class Members:
 
     def _report(self, peer: str) -> bytes:
         """Return a report with all that a real one has about each member."""
-        if peer not in self._bodies:
-            views = {
-                each: SeenMember(sight=Sight.DOWN if each in self._down else Sight.WELL) for each in self.ids
-            }
-            seen = SidecarObservation(frozendict(views), hears=frozenset(self.voters))
-            report = Report(
-                peer,
-                tuple(replace(_REFUSES if each in self._down else _ANSWERS, peer=each) for each in self.ids),
-                address=self.raft[peer],
-                configuration=Configuration(tuple(map(self._server, self.ids)), None),
-                host_names=tuple((each, f"host-{number}") for number, each in enumerate(self.ids)),
-                assessment=Assessment(),
-                observations=LogExcerpt(
-                    (StreamExcerpt(peer, 1, 0.0, changes=(LogChange(0.0, seen),)),), is_whole=True
-                ),
-            )
-            self._bodies[peer] = encode(report)
-        return self._bodies[peer]
+        views = {
+            each: SeenMember(sight=Sight.DOWN if each in self._down else Sight.WELL) for each in self.ids
+        }
+        change = LogChange(time.monotonic(), SidecarObservation(frozendict(views), frozenset(self.voters)))
+        stream = StreamExcerpt(peer, 1, until=0.0, changes=(change,))
+        report = Report(
+            peer,
+            tuple(replace(_REFUSES if each in self._down else _ANSWERS, peer=each) for each in self.ids),
+            address=self.raft[peer],
+            configuration=Configuration(tuple(map(self._server, self.ids)), None),
+            host_names=tuple((each, f"host-{number}") for number, each in enumerate(self.ids)),
+            assessment=Assessment(),
+            observations=LogExcerpt((stream,), is_whole=True),
+        )
+        return encode(report)
+
+    def _reports(self) -> dict[str, bytes]:
+        if self._source is None:
+            return {peer: self._report(peer) for peer in self.ids}
+        cluster = json.dumps([self.raft, len(self.voters), sorted(self._down)])
+        printed = output_of([sys.executable, "-c", _PRINT_REPORTS, cluster], self._source)
+        return {peer: body.encode() for peer, body in json.loads(printed).items()}
 
     def _follow_pace(self, peer: str) -> None:
         """Choose the interval that is nearest to the time since the last request for this member's report."""
@@ -184,7 +204,10 @@ class Members:
         async def answer(_: web.Request) -> web.Response:
             self.reports += 1
             self._follow_pace(peer)
-            return web.Response(body=self._report(peer), content_type="application/json")
+            self._bodies = self._bodies or self._reports()
+            # An observation counts only while its sidecar keeps confirming it.
+            body = self._bodies[peer].replace(b'"until":0.0', b'"until":%.3f' % time.monotonic())
+            return web.Response(body=body, content_type="application/json")
 
         app = web.Application()
         app.router.add_get(_REPORT, answer)
