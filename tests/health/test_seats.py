@@ -160,8 +160,31 @@ def test_a_voter_that_returns_with_a_new_id_and_needs_minutes_to_catch_up_sends_
     assert story.series["quorum_at_risk", ""].problem.title.endswith("new is back, but has not caught up.")
 
 
+def test_a_voter_with_a_new_id_that_dies_before_the_risk_has_ended_sends_no_new_page():
+    story, new = with_dead_voter(3), replace(SERVERS[2], id="new")
+    run(story, 30, [1, 2, 3], [3])
+    run(story, 5, [1, 2], [3])
+    working, joining = (leading(), probe("n1"), probe("n2")), replace(new, suffrage=Suffrage.NONVOTER)
+    story.run(story.now + 10, Configuration((*SERVERS[:2], joining)), *working, probe("new"), every=1.0)
+    story.run(story.now + 5, *working, refused("new"), every=1.0)
+    story.run(story.now + 90, Configuration((*SERVERS[:2], new)), *working, refused("new"), every=1.0)
+    pages = [(each.missing, each.problem.title) for each in story.health.series.values()]
+    assert pages == [(("n3",), "One more failure stops writes. new is down.")]
+
+
 def test_a_removed_voter_with_a_successor_at_its_address_leaves_only_a_vacant_seat():
     story, new = with_dead_voter(3), replace(SERVERS[2], id="new", suffrage=Suffrage.NONVOTER)
     run(story, 5, [1, 2], [3])
     story.run(story.now + 5, Configuration((*SERVERS[:2], new)), leading(), *map(probe, ("n1", "n2", "new")))
     assert {peer: fault.kind for peer, fault in story.verdict().moment.faults.items()} == {"n3": "left"}
+
+
+def test_the_host_of_a_removed_voter_shows_the_same_effect_as_the_others():
+    cluster = Sidecars().run(20)
+    cluster.dead = {"n3"}
+    cluster.run(20)
+    for node in ("n1", "n2"):
+        cluster[node].take(Configuration(cluster.servers[:2], 2))
+    cluster.run(20)
+    assert cluster["n3"].table.was_removed
+    assert {story.health.effect for story in cluster.stories.values()} == {"at_risk"}

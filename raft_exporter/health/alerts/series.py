@@ -24,7 +24,6 @@ from raft_exporter.health.playback import Second
 from raft_exporter.health.problems.of_writes import CONFIRMED
 from raft_exporter.health.problems.problem import Phase, Problem
 from raft_exporter.health.texts.held_stops import held_stops_of, with_held_stops
-from raft_exporter.health.texts.names import known
 from raft_exporter.health.texts.resolution import resolution_of
 from raft_exporter.health.texts.wording import Writer
 from raft_exporter.health.write_sentences import NO_ALL_CLEAR
@@ -147,7 +146,7 @@ def _series(alert: Alert, shown: Problem, weight: Weight, writer: Writer) -> Ale
         weight,
         writer.observed(alert.since),
         writer.observed(now + alert.stays_for(now)),
-        known(writer.inputs, opened.missing),
+        opened.missing,
         alert.worsened,
     )
 

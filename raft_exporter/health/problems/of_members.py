@@ -6,6 +6,7 @@ from typing import Final
 
 from raft_exporter.cluster.evidence import Sign
 from raft_exporter.cluster.observation import Sight, Symptom
+from raft_exporter.cluster.observation_log import WINDOW
 from raft_exporter.health.alert_timers import TICKET_WAIT
 from raft_exporter.health.alerts.gravity import Gravity
 from raft_exporter.health.checks import causes, connections, members
@@ -172,20 +173,21 @@ def _risk(moment: ClusterMoment, past: Past) -> Iterator[PresentProblem]:
         at_risk.episode().start - _DETECTED_AFTER,
         due_in,
         missing=tuple(sorted(named)),
-        joined=tuple(sorted(peer for peer in named if _is_joining(peer, moment, past))),
+        joined=tuple(sorted(peer for peer in named if _has_joined(peer, past))),
         active_in=max(_risky_in(moment, excused, shown, links), confirmed_in),
         restart_in=restart_in if restart_in > active_in else 0.0,
         is_muted=is_muted,
     )
 
 
-def _is_joining(peer: str, moment: ClusterMoment, past: Past) -> bool:
-    """Return whether a voter has first appeared during the present risk, and is still on its way in.
+def _has_joined(peer: str, past: Past) -> bool:
+    """Return whether a voter has first appeared during the present risk. The past knows that for 15 minutes.
 
-    A server that has lost its data returns with a new id. That is a repair, and no further lost voter.
+    A server that has lost its data returns with a new id. That is a repair, and no further lost voter, even
+    if it fails again before the risk has ended.
     """
-    is_on_its_way = moment.faults[peer].kind in {Kind.RECOVERING, Kind.CATCHING_UP}
-    return is_on_its_way and past.of(Topic.WELL, peer).start > past.of(Topic.AT_RISK).episode().start
+    since = max(past.of(Topic.AT_RISK).episode().start, past.now - WINDOW)
+    return past.of(Topic.WELL, peer).start > since
 
 
 def _risky_in(

@@ -405,7 +405,9 @@ def _effect_of(
         return Effect.WRITES_BLOCKED
     if any(problem.check.meaning.about_data for problem in verdict.problems):
         return Effect.AT_RISK  # that is known, and matters more than whether writes work
-    if doubts_writes:
+    # A page that says "Writes still work" must not stand below "Unknown", as on a node that was removed.
+    is_paged = any(problem.pages and problem.notifies for problem in verdict.problems)
+    if doubts_writes and not (verdict.writes and is_paged):
         return Effect.UNKNOWN
     problems = (each for each in (*verdict.problems, *verdict.pending) if each.check is not TEST_ALERT)
     effects = (_of_problem(problem, verdict, in_maintenance) for problem in problems)
