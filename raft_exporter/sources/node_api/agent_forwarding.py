@@ -16,6 +16,11 @@ _INTERVAL: Final = 5.0
 """Seconds between two reads that test the forwarding. The server logs each read that fails."""
 _LASTING: Final = 5.0
 """Seconds for which the reads must fail or hang, under one leader, before forwarding counts as broken."""
+_SETTLING: Final = 15.0
+"""Seconds after an election in which no failure counts.
+
+If the old leader's host is off, a read can wait until a connection to that host has timed out, after 10 s.
+"""
 
 
 class AgentForwarding:
@@ -27,6 +32,7 @@ class AgentForwarding:
     def __init__(self, path: str) -> None:
         self._path = path
         self._leader, self._request, self._due = "", PatientRequest(path), NEVER
+        self._elected_at = NEVER
         self.worked_at = NEVER
         """When the last read was sent that the leader has answered."""
         self.is_refused = False
@@ -38,6 +44,7 @@ class AgentForwarding:
         ``leader`` is the address of the node's leader. Pass an empty one unless the node is a follower.
         """
         if leader != self._leader:  # just after an election, reads fail in a healthy cluster too
+            self._elected_at = now if self._due > NEVER else NEVER  # the first leader follows no election
             self._leader, self._request, self._due = leader, PatientRequest(self._path), now + _INTERVAL
         if late := self._request.late(now):
             answer, asked_ago = late
@@ -48,4 +55,4 @@ class AgentForwarding:
             self._due = now + _INTERVAL
             self._request.send(api, now)
         result = self._request.result(now)
-        return result is not None and result.waiting >= _LASTING
+        return result is not None and result.waiting >= _LASTING and now - self._elected_at >= _SETTLING

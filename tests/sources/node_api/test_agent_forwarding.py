@@ -37,6 +37,7 @@ async def results(api, leaders):
         "it hangs": ({}, "aaaaaaaaaaaaaa", "----------FFFF", 1),
         "an election": ({"/read": FAILS}, "aaaaaaa  bbbbb", "--------------", 1),
         "a new leader starts anew": ({"/read": FAILS}, "aaaaaaaaaaabbb", "----------F---", 2),
+        "it hangs after an election": ({}, "a" + "b" * 17, "-" * 16 + "FF", 1),
         "it does not follow": ({"/read": FAILS}, " " * 14, "--------------", 0),
     },
 )
