@@ -93,7 +93,7 @@ def assess(row: Row) -> ClusterMoment:
     writes = writes_of(witnesses, leader, faults, links)
     broken = unusable_links(links, witnesses)
     return ClusterMoment(
-        witnesses, sights, leader, faults, links, broken, writes, _is_proven(witnesses, writes)
+        witnesses, sights, leader, faults, links, broken, writes, _is_proven(witnesses, writes, faults)
     )
 
 
@@ -146,10 +146,13 @@ def _is_known_out(peer: str, witnesses: Witnesses) -> bool:
     return any(view.cause in {SEALED.name, EMPTIED.name} for view in witnesses.views_of(peer).values())
 
 
-def _is_proven(witnesses: Witnesses, writes: WriteStatus) -> bool:
+def _is_proven(witnesses: Witnesses, writes: WriteStatus, faults: Mapping[str, MemberFault]) -> bool:
     if writes.obstacle is Obstacle.NO_LEADER:
         blind = set(witnesses.showing(Symptom.API_LOST)) - set(witnesses.showing(Symptom.SEALED))
-        may_follow = [each for each in witnesses.voters if each not in witnesses.seen or each in blind]
+        # A voter that most sidecars can't reach forms no majority with one of theirs.
+        lost = {peer for peer, fault in faults.items() if fault.is_lost} if _hears_most(witnesses) else set()
+        unheard = set(witnesses.voters) - witnesses.seen.keys() - lost
+        may_follow = unheard | blind.intersection(witnesses.voters)
         return len(may_follow) < majority(len(witnesses.voters))
     if writes.obstacle is Obstacle.QUORUM_LOST or writes.obstacle in DOUBTS:
         return _hears_most(witnesses)
