@@ -108,11 +108,12 @@ class Stored(Struct, frozen=True):
         """How the run of the sidecar that wrote this ended. None if no member is stored.
 
         A sidecar that is killed can't store its state. But it has stored each change of a member at once,
-        and the end of the current write period every few seconds. So the stored states held until then.
+        and the log or the current write period every few seconds. So the stored states held until then.
         """
         if self.memory is None:
             return None
-        until = max([self.memory_at, *(period.end for period in self.writes[-1:])])
+        logged_at = self.observations.at if self.observations else self.memory_at
+        until = max([self.memory_at, logged_at, *(period.end for period in self.writes[-1:])])
         later = until - self.memory_at
         members = self.memory.members
         return LastRun(

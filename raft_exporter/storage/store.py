@@ -14,6 +14,7 @@ from typing import Final, NamedTuple, Self
 
 import msgspec
 
+from raft_exporter.cluster.states import State
 from raft_exporter.config.schema import StoreConfig
 from raft_exporter.health.history.write_periods import WritePeriod
 from raft_exporter.runtime.errors import StoreError, UnusableDatabaseError
@@ -53,13 +54,17 @@ class _Progress(NamedTuple):
     period: WritePeriod | None = None
     mark: int | None = None
     changes: tuple[float, ...] = ()
+    watched_until: float | None = None
+    """The present time, while a member is not online. During a lasting fault, all else can stand still."""
 
     @classmethod
     def of(cls, stored: Stored) -> Self:
         period = stored.writes[-1] if stored.writes else None
         streams = stored.observations.log.streams if stored.observations else ()
         changes = tuple(change.at for stream in streams for change in stream.changes[-1:])
-        return cls(period, stored.history.mark if stored.history else None, changes)
+        mark, members = stored.history and stored.history.mark, stored.memory.members if stored.memory else ()
+        has_fault = any(member.state is not State.ONLINE for member in members)
+        return cls(period, mark, changes, stored.memory_at if has_fault else None)
 
     @property
     def period_start(self) -> float | None:

@@ -15,12 +15,14 @@ from contextlib import closing
 from pathlib import Path
 
 import pytest
+from msgspec.structs import replace
 
 from lab.programs import need
 from raft_exporter.cluster.evidence import Seat
 from raft_exporter.cluster.history import StoredHistory
 from raft_exporter.cluster.observation_log import StoredLog
 from raft_exporter.cluster.roster import StoredRoster
+from raft_exporter.cluster.states import State
 from raft_exporter.config import StoreConfig
 from raft_exporter.health.history.write_periods import WritePeriod
 from raft_exporter.runtime.errors import StoreError
@@ -627,6 +629,22 @@ async def test_a_change_of_the_log_is_stored_without_an_event_and_keeps_the_sche
     await until(lambda: stored_in(path).observations == logs[1])
     await store.close()
     assert (store.errors, rows(path, "PRAGMA user_version")) == (0, [(2,)])
+
+
+async def test_a_crash_during_a_lasting_fault_loses_only_the_last_seconds(path, monkeypatch):
+    monkeypatch.setattr(store_module, "_PROGRESS_SECONDS", 0.01)
+    (member,), log, times = memory("n2").members, stored_log((range(10), LEADERLESS)), [WALL]
+    dead = replace(memory(), members=(replace(member, state=State.OFFLINE),))
+
+    def current():
+        return Stored(dead, times[-1], observations=replace(log, at=times[-1]))
+
+    store = Store(StoreConfig(path=str(path)), current, lambda _: None, lambda: WALL)
+    await store.open()
+    times.append(WALL + 150)
+    await until(lambda: stored_in(path).last_run.until == WALL + 150)
+    assert stored_in(path).memory_at == WALL
+    await store.close()
 
 
 def test_an_unreadable_log_is_counted_and_the_rest_is_loaded(filled):
