@@ -34,7 +34,7 @@ def folds_of(
     """
     shown: dict[Key, Problem] = {}
     folds = {}
-    for problem in sorted(problems, key=_urgency):
+    for problem in sorted(problems, key=lambda each: _urgency(each, is_blocked=is_blocked)):
         first = shown.setdefault(incidents[problem.key], problem)
         if first is not problem:
             is_outdated = is_blocked and problem.check is QUORUM_AT_RISK
@@ -72,8 +72,11 @@ def _facts(problem: Problem) -> set[tuple[str, str]]:
     return {(peer, (cause or problem.check).name) for peer in problem.members or [""]}
 
 
-def _urgency(problem: Problem) -> tuple[bool, ...]:
-    return problem.muted, problem.phase is Phase.PENDING, not problem.pages, problem.part_of is not None
+def _urgency(problem: Problem, *, is_blocked: bool) -> tuple[bool, ...]:
+    """While writes are blocked, the problem that says so comes first, even if it is still being confirmed."""
+    is_beside_outage = is_blocked and not problem.check.affects_writes
+    is_pending = problem.phase is Phase.PENDING
+    return problem.muted, is_beside_outage, is_pending, not problem.pages, problem.part_of is not None
 
 
 def _is_named(part: Problem, whole: Problem) -> bool:

@@ -9,8 +9,9 @@ from raft_exporter.health.inputs.sidecar_status import SidecarStatus
 from raft_exporter.health.problems.folds import folds_of
 from raft_exporter.views.problems import problem_texts
 from tests.cluster.story import N1, N2, agreed, unanswered
+from tests.health.alerts.outages import without
 from tests.health.lost_data import taken_over
-from tests.health.sidecars import Sidecars
+from tests.health.sidecars import ProbingSidecars, Sidecars
 
 
 def effects(sidecars):
@@ -112,3 +113,12 @@ def test_problems_with_the_same_title_are_listed_once():
 
 def test_a_loss_of_data_is_a_risk():
     assert effects(taken_over()) == {"at_risk"}
+
+
+def test_the_first_second_of_a_lost_quorum_is_not_folded_into_the_warning_about_a_dead_voter():
+    cluster = ProbingSidecars()
+    without(cluster.run(15), "n3", seconds=40)
+    without(cluster, "n2", "n3", seconds=1)
+    health = cluster.view("n1").health
+    shown = [each.check for each in (*health.checks, *health.confirming) if not each.fold]
+    assert (health.effect, shown) == ("writes_blocked", ["quorum_lost"])
