@@ -121,6 +121,10 @@ class Symptom(StrEnum):
     """It can't forward requests to the leader, but may redirect them."""
     PROBE_REFUSED = auto()
     """The write probe is on, but can't tell, as when the server rejects its token."""
+    PROBE_UNRECEIVED = auto()
+    """Its write probe fails without reaching it."""
+    LOSS_ACCEPTED = auto()
+    """A person has accepted a loss of data in the last seconds, at any sidecar."""
     UNHEARD = auto()
     """Its sidecar has seen neither its main loop work nor a commit, since that sidecar started."""
     LEADER_LOST = auto()

@@ -7,11 +7,11 @@ from typing import Final, NamedTuple
 
 from raft_exporter.cluster.observation import Condition
 from raft_exporter.cluster.observation_log import WINDOW, Log, Row
-from raft_exporter.health.alerts.open_alerts import Alert, next_alerts
+from raft_exporter.health.alerts.open_alerts import Alert, next_alerts, older_alerts
 from raft_exporter.health.checks.leader import RECURRING
 from raft_exporter.health.moment.moment import ClusterMoment, assess
 from raft_exporter.health.past import STEADY, Past, Topic, conditions_of
-from raft_exporter.health.problems import problems_of
+from raft_exporter.health.problems import of_hosts, problems_of
 from raft_exporter.health.problems.present import WRITES, PresentProblem
 
 _NOTHING: Final = assess({})
@@ -39,7 +39,7 @@ class Second(NamedTuple):
                 began[topic, subject] = min(start, began.get((topic, subject), inf))
         past = self.past.then(conditions.union(_paged(self.alerts, self.now)), began)
         problems = problems_of(moment, past)
-        return Second(past, moment, problems, next_alerts(self.alerts, problems, moment, past.now))
+        return Second(past, moment, problems, next_alerts(self.alerts, problems, moment, past))
 
 
 def _paged(alerts: Sequence[Alert], now: int) -> Iterator[Condition]:
@@ -49,6 +49,12 @@ def _paged(alerts: Sequence[Alert], now: int) -> Iterator[Condition]:
             yield Topic.PAGED, ""
             if alert.opened.cause is not RECURRING:
                 yield Topic.PAGED, STEADY
+
+
+def _first(log: Log, past: Past) -> Second:
+    """Return the second before those that are played. It has the alerts of sidecars that are long silent."""
+    problems = of_hosts.left_behind(log, assess(log.row(past.now)), past)
+    return Second(past, alerts=older_alerts(problems, past.now))
 
 
 class Playback:
@@ -71,7 +77,7 @@ class Playback:
         log.changed_from = inf
         if not seconds:
             began = floor(min(log.start, last))
-            seconds.append(Second(Past(began, max(began, last - WINDOW))))
+            seconds.append(_first(log, Past(began, max(began, last - WINDOW))))
         while seconds[-1].now < last:
             seconds.append(seconds[-1].then(*self._assess(log.row(seconds[-1].now + 1))))
         return seconds[-1]

@@ -5,6 +5,7 @@ import random
 import pytest
 
 from raft_exporter.cluster.evidence import ServerOpinion
+from raft_exporter.cluster.observation_log import WINDOW
 from raft_exporter.health.problems.problem import Phase
 from tests.cluster.story import refused
 from tests.health.faults import FAILS, GIB, set_free_disk
@@ -101,6 +102,28 @@ def test_the_ticket_of_a_host_that_is_down_is_unverified():
     sidecars.dead = sidecars.stopped = {"n3"}
     assert_open(sidecars, TICKET, 30)
     assert open_problems(sidecars["n1"])[TICKET].phase is Phase.UNVERIFIED
+
+
+def long_silent(seconds):
+    """n3's disk has been nearly full for ``seconds`` when its sidecar stops. The log then outlasts that."""
+    sidecars = set_free_disk(waiting(), GIB // 10).run(seconds)
+    sidecars.stopped = {"n3"}
+    sidecars.now += WINDOW + 60
+    return sidecars.restart("n1", store=True).run(5).restart("n2").run(5)
+
+
+def test_new_sidecars_keep_the_ticket_of_a_sidecar_that_has_been_silent_for_longer_than_the_log():
+    sidecars = long_silent(63)
+    for node in ("n1", "n2"):
+        assert open_problems(sidecars[node])[TICKET].phase is Phase.UNVERIFIED
+        assert not sidecars[node].series[TICKET].has_ended
+    sidecars.configure("n3", free_disk=100 * GIB).restart("n3", store=True)
+    assert TICKET in open_problems(sidecars.run(5)["n1"]), "the new sidecar can't tell yet"
+
+
+def test_a_fault_that_was_not_confirmed_when_its_sidecar_stopped_opens_no_ticket_later():
+    sidecars = long_silent(10)
+    assert [sidecars[node].series for node in ("n1", "n2")] == [{}, {}]
 
 
 def test_a_new_sidecar_cannot_tell_that_a_disk_has_stopped_filling():

@@ -59,8 +59,27 @@ def test_the_restart_of_the_witness_does_not_end_the_page(fault, store):
 def test_an_acceptance_ends_the_page_that_its_witness_has_forgotten():
     sidecars, key = lost_data()
     sidecars.run(15).restart("n2").run(10)
+    assert accept(sidecars).run(4)["n1"].series[key].has_ended
+
+
+def accept(sidecars):
     sidecars["n1"].table.history.accept(sidecars.now, "ann", "work", sidecars.now, announces=False)
-    assert sidecars.run(4)["n1"].series[key].has_ended
+    return sidecars
+
+
+def test_an_acceptance_ends_the_page_while_its_witness_is_dead():
+    sidecars, key = lost_data()
+    sidecars.run(15).stopped = {"n2"}
+    assert is_open(sidecars.run(6), key)
+    assert accept(sidecars).run(12)["n1"].series[key].has_ended
+    assert sidecars.statuses() == {"ok"}
+
+
+def test_an_acceptance_from_before_the_loss_does_not_end_the_page_of_a_dead_witness():
+    sidecars = accept(Sidecars()).run(4)
+    sidecars["n2"].table.history.loss = Loss(sidecars.now, "n1", entries=70, is_witnessed=True)
+    sidecars.run(20).stopped = {"n2"}
+    assert is_open(sidecars.run(8), ("data_lost", ""))
 
 
 @pytest.mark.slow

@@ -145,6 +145,14 @@ def test_the_only_sidecar_suspects_nothing_if_only_its_api_port_is_closed():
     assert (raised(sidecars.run(45)), blocked_seconds(sidecars)) == (set(), 0)
 
 
+def test_the_only_sidecar_says_neither_ok_nor_yes_while_its_probe_cannot_connect_to_the_leader():
+    sidecars = only_sidecar("n1")
+    sidecars.unreceived = {"n1"}
+    assert (sidecars.run(3).statuses(), sidecars.released()) == ({"unknown"}, set())
+    sidecars.unreceived = set()
+    assert sidecars.run(3).statuses() == {"ok"}
+
+
 def test_the_only_sidecar_sends_no_second_page_for_an_outage_that_it_can_name():
     sidecars = only_sidecar("n2").all_probes(None)
     sidecars.blocked = {("n2", "n1"): unanswered}

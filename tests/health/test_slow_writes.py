@@ -126,7 +126,7 @@ def test_the_page_about_a_leader_that_answers_again_stays_until_a_probe_works():
     for seconds in range(120):
         sidecars.unreceived = {"n1"} if seconds < 20 else set()
         assert firing(sidecars.run(1)) == {"leader_unresponsive n1"}
-        assert seconds < 20 or "ok" not in sidecars.statuses()
+        assert "ok" not in sidecars.statuses()
     assert firing(sidecars.all_probes(WriteResult.WORKED).run(80)) == set()
 
 

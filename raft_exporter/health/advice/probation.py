@@ -127,6 +127,8 @@ def _other_faults(past: Past, peer: str, voters: Sequence[str]) -> Iterator[Trac
     yield past.of(Symptom.NOT_APPLYING, peer).at_least(_APPLIES_IN)
     # While no group of sidecars could judge an outage, each voter may have been out of action.
     yield past.of(Topic.UNPROVEN).at_least(_LINK_FAILS).overlapping(past.of(Work.BLOCKED))
+    # The same holds while no sidecar has observed anything, as when the only running one was paused.
+    yield past.of(Topic.UNSEEN).at_least(_LINK_FAILS)
 
 
 def _failed_links(past: Past, peer: str, voters: Sequence[str]) -> list[Trace]:

@@ -3,18 +3,20 @@
 An incident notifies once, and again if it becomes graver, or needs another first step.
 """
 
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 from typing import Final, NamedTuple
 
 from raft_exporter.cluster.observation import Entries, Sight, Symptom
 from raft_exporter.health.alert_timers import HELD, NEW_STEP, SURELY_SCRAPED
 from raft_exporter.health.alerts.gravity import Gravity
+from raft_exporter.health.checks.data_lost import DATA_LOST
 from raft_exporter.health.checks.leader import LEADER_STALLED, OF_PROBES
 from raft_exporter.health.checks.members import NOT_APPLYING
 from raft_exporter.health.checks.node import DISK_FULL, NODE_ISOLATED
 from raft_exporter.health.moment.faults import Kind
 from raft_exporter.health.moment.moment import ClusterMoment
 from raft_exporter.health.moment.writes import WORKING
+from raft_exporter.health.past import Past
 from raft_exporter.health.problems.consequences import explains
 from raft_exporter.health.problems.present import LINKS, RISK, WRITES, PresentProblem, is_only_blind
 
@@ -58,16 +60,17 @@ class Alert(NamedTuple):
 
 
 def next_alerts(
-    alerts: Sequence[Alert], problems: Sequence[PresentProblem], moment: ClusterMoment, now: int
+    alerts: Sequence[Alert], problems: Sequence[PresentProblem], moment: ClusterMoment, past: Past
 ) -> tuple[Alert, ...]:
     """Return the open alerts one second later, the oldest first."""
+    now = past.now
     # Several hosts can have a problem with one subject. The one that an alert has named comes first.
     named = {alert.opened.key for alert in alerts}
     by_subject = sorted(problems, key=lambda each: (not each.is_muted, each.key in named))
     present = {problem.subject: problem for problem in by_subject}
     alerts = [alert for alert in alerts if not _is_muted(alert.opened, present.get(alert.opened.subject))]
     problems = [problem for problem in problems if not problem.is_muted]
-    updated = (_updated(each, alerts, present.get(each.opened.subject), moment, now) for each in alerts)
+    updated = (_updated(each, alerts, present.get(each.opened.subject), moment, past) for each in alerts)
     result = [alert for alert in updated if now - alert.needed_at < _held_for(alert, alerts)]
     for problem in problems:
         if problem.is_due and not _is_covered(problem, result, problems, moment, now):
@@ -78,6 +81,12 @@ def next_alerts(
     return tuple(result)
 
 
+def older_alerts(problems: Iterable[PresentProblem], now: int) -> tuple[Alert, ...]:
+    """Return the alerts of problems that were last seen before ``now``. Nothing has shown their end since."""
+    by_subject = {problem.subject: problem for problem in problems if not problem.is_muted}
+    return tuple(Alert(each, False, now, True, each, now, now, now) for each in by_subject.values())
+
+
 def _is_muted(opened: PresentProblem, present: PresentProblem | None) -> bool:
     """Return whether a mute ends an alert at once. A muted leader does not end the page about a quorum."""
     if present is None or not present.is_muted:
@@ -86,15 +95,17 @@ def _is_muted(opened: PresentProblem, present: PresentProblem | None) -> bool:
 
 
 def _updated(
-    alert: Alert, alerts: Sequence[Alert], problem: PresentProblem | None, moment: ClusterMoment, now: int
+    alert: Alert, alerts: Sequence[Alert], problem: PresentProblem | None, moment: ClusterMoment, past: Past
 ) -> Alert:
     """Of the alerts about one subject, only one goes on: that of the present problem, or else the newest."""
+    now = past.now
     rivals = [each for each in alerts if each.opened.subject == alert.opened.subject]
     own = [each for each in rivals if problem and problem.is_told_by(each.opened)]
     if (own or rivals)[-1] is not alert:
         return alert._replace(needed_at=alert.own_at)
     if problem is None:
-        return alert._replace(needed_at=now) if _may_last(alert.latest, moment) else alert
+        may_last = _may_last(alert.latest, moment) and not _is_accepted(alert.latest, moment, past)
+        return alert._replace(needed_at=now) if may_last else alert
     goes_on = problem.is_told_by(alert.latest) and alert.needed_at == now - 1
     return alert._replace(
         is_proven=alert.is_proven or (problem.is_due and moment.is_proven),
@@ -103,6 +114,12 @@ def _updated(
         own_at=now if own else alert.own_at,
         needed_at=now,
     )
+
+
+def _is_accepted(problem: PresentProblem, moment: ClusterMoment, past: Past) -> bool:
+    """Return whether a person has accepted a loss of data since it began. Its witness may be dead."""
+    spans = (span for node in moment.witnesses.row for span in past.of(Symptom.LOSS_ACCEPTED, node).spans)
+    return problem.check is DATA_LOST and any(span.start > problem.since for span in spans)
 
 
 def _may_last(problem: PresentProblem, moment: ClusterMoment) -> bool:

@@ -89,6 +89,7 @@ def _authority(inputs: CheckInput, files: Sequence[CertificateFile]) -> Iterator
     effects = " ".join([f"Without a valid CA, {first}.", *(f"Also, {each}." for each in more)])
     yield Finding(
         cause=cause,
+        progress=files[0].certificate.unix_end,  # another CA needs another ticket
         detail=f"{(of_cluster or files)[0].when(now)} {effects}",
     )
 

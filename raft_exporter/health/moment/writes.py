@@ -95,7 +95,11 @@ def writes_of(
         is_forwarded = any(probe in WORKED for node, probe in probes.items() if node != leader)
         is_known = measured is not None and (is_forwarded or measured.work is Work.BLOCKED)
         return WriteStatus(measured.work if measured and is_known else Work.UNKNOWN, obstacle)
-    return measured or _unmeasured(witnesses, leader)
+    if measured:
+        return measured
+    inferred = _unmeasured(witnesses, leader)
+    is_doubted = inferred.work is Work.GOOD and _may_fail(witnesses, leader, faults)
+    return WriteStatus(Work.UNKNOWN) if is_doubted else inferred
 
 
 def _serves(fault: MemberFault) -> bool:
@@ -181,6 +185,16 @@ def _measured(probes: Mapping[str, Probe], leader: str | None, serving: list[str
     is_slow &= probes.get(leader or "") is not Probe.QUICK
     is_hesitating = 2 * sum(probe not in WORKED for probe in probes.values()) > len(probes)
     return WriteStatus(Work.SLOW if is_slow else Work.GOOD, is_hesitating=is_hesitating)
+
+
+def _may_fail(witnesses: Witnesses, leader: str | None, faults: Mapping[str, MemberFault]) -> bool:
+    """Return whether something speaks against the next write, although Raft shows no obstacle."""
+    # The leader answers the polls on their open connection, but has not received the last write probe.
+    if leader in set(witnesses.showing(Symptom.PROBE_UNRECEIVED)) - set(witnesses.showing(Symptom.API_LOST)):
+        return True
+    # In an idle cluster, no write has met the full disks yet.
+    cannot_store = {peer for peer, fault in faults.items() if fault.is_lost or fault.kind is Kind.FULL_DISK}
+    return not can_elect(witnesses.voters, cannot_store) and not witnesses.showing(Symptom.COMMITS)
 
 
 def _unmeasured(witnesses: Witnesses, leader: str | None) -> WriteStatus:

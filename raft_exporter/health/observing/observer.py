@@ -32,6 +32,8 @@ NOTICED_AFTER: Final = 2
 """Seconds after which a request without an answer is a symptom. A busy leader can need that long."""
 _PROBE_COUNTS: Final = 15.0
 """Seconds for which a successful write probe counts: three of its intervals."""
+_JUST_ACCEPTED: Final = 5.0
+"""Seconds for which an observation shows an acceptance, so that the log surely has it."""
 
 
 def observe(inputs: CheckInput, own: str) -> SidecarObservation:
@@ -97,7 +99,7 @@ def _own_symptoms(inputs: CheckInput, own: str) -> Iterator[SignAt]:
     stores = state.own is not None and stores_entries(state.own, inputs.trends.log, now)
     waiting = (status.last_log_index or 0) - status.commit_index if status and status.commit_index else 0
     still_answers = (node.is_late and state.node_up(now)) or inputs.is_never_initialized
-    probe = sidecar.write_probe
+    probe, acceptance = sidecar.write_probe, state.history.recent_acceptance(now)
     progressed_at = max(node.committed_at, node.settled_at)
     is_down = state.own is not None and state.own.detected.down
     symptoms = {
@@ -113,6 +115,8 @@ def _own_symptoms(inputs: CheckInput, own: str) -> Iterator[SignAt]:
         Symptom.FULL_DISK: sidecar.disk_is_full,
         Symptom.CANNOT_FORWARD: state.recent_opinion(now).cannot_forward,
         Symptom.PROBE_REFUSED: probe is not None and probe.result is WriteResult.CANT_TELL,
+        Symptom.PROBE_UNRECEIVED: probe is not None and probe.has_failed and not probe.is_received,
+        Symptom.LOSS_ACCEPTED: acceptance is not None and acceptance.age < _JUST_ACCEPTED,
         Symptom.UNHEARD: _is_unheard(inputs),
         Symptom.LEADER_LOST: _leader(inputs) is None and node.leader_reported_at > NEVER and not is_down,
         Symptom.JUST_WOKEN: state.has_just_woken(now),

@@ -5,6 +5,7 @@ from math import inf
 from typing import Final
 
 from raft_exporter.cluster.observation import LocalFault
+from raft_exporter.cluster.observation_log import Log
 from raft_exporter.health.alert_timers import TICKET_WAIT
 from raft_exporter.health.alerts.gravity import Gravity, gravity_of
 from raft_exporter.health.checks import CHECKS
@@ -27,6 +28,18 @@ def find(moment: ClusterMoment, past: Past) -> Iterator[PresentProblem]:
         if (problem.is_muted, max(problem.due_in, 0)) < (earlier.is_muted, max(earlier.due_in, 0)):
             found[problem.key] = problem
     return iter(found.values())
+
+
+def left_behind(log: Log, moment: ClusterMoment, past: Past) -> Iterator[PresentProblem]:
+    """Yield the confirmed faults that a sidecar still saw when it went silent, before the ``past`` begins."""
+    last = {process.node: stream for process, stream in log.streams.items() if stream.start <= past.now}
+    for node, entry in moment.witnesses.row.items():
+        for fault in sorted(
+            each for each in entry.seen.faults if not entry.is_fresh and each.check in _LOCAL
+        ):
+            since = last[node].end - fault.wait
+            if (earlier := last[node].entry_at(since)) and fault in earlier.seen.faults:
+                yield _problem(node, fault, moment, past)._replace(since=since)
 
 
 def _all(moment: ClusterMoment, past: Past) -> Iterator[PresentProblem]:
@@ -64,6 +77,6 @@ def _problem(node: str, fault: LocalFault, moment: ClusterMoment, past: Past) ->
 def _subject(check: HealthCheck, fault: LocalFault) -> str:
     """The hosts share some repairs, such as a new token, so one alert is enough."""
     if check is SIDECAR_CERTIFICATE:
-        # A ticket about a CA can be open for months, and must not hide a certificate that expires tomorrow.
-        return f"{check.name} {fault.cause}"
+        # A ticket about a CA can be open for months, and must hide neither a certificate nor another CA.
+        return f"{check.name} {fault.cause} {fault.attempt}"
     return check.name if check.delivery.is_shared else f"{check.name} of {fault.peer}"

@@ -193,7 +193,7 @@ class Verdict:
         second = self.writer.second
         keys, subjects = {each.key for each in present}, {each.subject for each in present}
         # The alerts are those of the last whole second, and the evidence may have changed since.
-        alerts = next_alerts(second.alerts, second.problems, second.moment, second.now)
+        alerts = next_alerts(second.alerts, second.problems, second.moment, second.past)
         held = (alert.latest for alert in alerts if alert.is_proven and alert.needed_at == second.now)
         absent = (each for each in held if each.subject not in subjects and each.key not in keys)
         apart = (each for each in absent if not any(is_form(each.key, whole) for whole in keys))

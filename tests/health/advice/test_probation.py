@@ -50,6 +50,8 @@ UNPROVEN = Topic.UNPROVEN, "", 900, 910
     {
         "a hang": ([hung(900, 905)], [(905, DROPOUT)]),
         "a hang that lasts": ([hung(900, inf)], [(1000, DROPOUT)]),
+        "a time without any sidecar": ([(Topic.UNSEEN, "", 900, 910)], [(910, DROPOUT)]),
+        "a quick restart of all sidecars": ([(Topic.UNSEEN, "", 900, 903)], []),
         "a stop": ([down(900, 930)], [(930, RESTART)]),
         "a quick restart": ([(Topic.RESTARTED, "n3", 900, 902)], [(902, RESTART)]),
         "a slow shutdown": ([hung(900, 905), down(905, 906)], [(906, RESTART)]),

@@ -67,9 +67,10 @@ def test_a_ca_gets_one_ticket_which_another_sidecar_takes_over():
     assert firing(sidecars.restart("n1").run(65)) == {"sidecar_certificate n1"}
 
 
-def test_the_ticket_for_a_ca_does_not_hide_a_certificate():
+@pytest.mark.parametrize("key", [SERVED, CLUSTER_CA], ids=["a certificate", "another CA"])
+def test_the_ticket_for_a_ca_does_not_hide_what_expires_earlier(key):
     sidecars = Sidecars().configure(certificate_files=(file(CLUSTER_CA, 80),))
-    found = tickets(sidecars.configure("n3", certificate_files=(file(SERVED, 10),)).run(62))
+    found = tickets(sidecars.configure("n3", certificate_files=(file(key, 10),)).run(62))
     assert found.keys() == {"n1", "n3"}
     assert "10 days" in found["n3"]
 

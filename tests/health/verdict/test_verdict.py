@@ -342,8 +342,15 @@ def test_a_member_that_installs_a_snapshot_is_not_restarted():
 def test_full_disks_are_no_lost_quorum_while_their_logs_keep_up(writes):
     sidecars = Sidecars(writes=writes)
     sidecars["n2"].sidecar = sidecars["n3"].sidecar = SidecarStatus(free_disk=0)
-    expected = ("n1", True, "quorum_at_risk", "disk_full n2", "disk_full n3")
+    expected = ("n1", writes or None, "quorum_at_risk", "disk_full n2", "disk_full n3")
     assert sidecars.run(25).answers() == {expected}
+
+
+@pytest.mark.parametrize(("dead", "writes"), [(set(), True), ({"n2"}, None)])
+def test_an_idle_cluster_counts_as_writable_only_if_most_voters_can_store_an_entry(dead, writes):
+    sidecars = Sidecars().configure("n3", free_disk=0)
+    sidecars.dead = dead
+    assert {each.writes for each in sidecars.run(8).verdicts()} == {writes}
 
 
 def test_full_disks_lose_the_quorum_when_their_logs_fall_behind():
