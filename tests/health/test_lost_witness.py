@@ -5,10 +5,12 @@ import random
 import pytest
 
 from raft_exporter.cluster.evidence import ServerOpinion
+from raft_exporter.cluster.observation import LocalFault
 from raft_exporter.cluster.observation_log import WINDOW
 from raft_exporter.health.problems.problem import Phase
-from tests.cluster.story import refused
+from tests.cluster.story import examples, refused
 from tests.health.faults import FAILS, GIB, set_free_disk
+from tests.health.hosts import DOWN, Hosts
 from tests.health.restarts import waiting
 
 PAGE, TICKET = ("leader_unresponsive", "n1"), ("disk_full_soon", "n3")
@@ -104,26 +106,33 @@ def test_the_ticket_of_a_host_that_is_down_is_unverified():
     assert open_problems(sidecars["n1"])[TICKET].phase is Phase.UNVERIFIED
 
 
-def long_silent(seconds):
-    """n3's disk has been nearly full for ``seconds`` when its sidecar stops. The log then outlasts that."""
-    sidecars = set_free_disk(waiting(), GIB // 10).run(seconds)
-    sidecars.stopped = {"n3"}
-    sidecars.now += WINDOW + 60
-    return sidecars.restart("n1", store=True).run(5).restart("n2").run(5)
-
-
-def test_new_sidecars_keep_the_ticket_of_a_sidecar_that_has_been_silent_for_longer_than_the_log():
-    sidecars = long_silent(63)
+@pytest.mark.slow
+@examples(
+    ("check", "seconds", "views", "stays"),
+    {
+        "a confirmed fault": ("disk_full_soon", 63, {}, True),
+        "a fault that was not confirmed yet": ("disk_full_soon", 10, {}, False),
+        "a loss of data, which may be accepted": ("data_lost", 63, {}, False),
+        "a server that has its own alert": ("source_down", 63, {"n3": DOWN}, False),
+    },
+)
+def test_new_sidecars_keep_the_alert_of_one_that_is_long_silent(check, seconds, views, stays):
+    hosts = Hosts().run(seconds, own={"n3": {"faults": frozenset({LocalFault(check, "n3", wait=60)})}})
+    hosts.run(WINDOW + 30, silent=["n3"], views=views)
     for node in ("n1", "n2"):
-        assert open_problems(sidecars[node])[TICKET].phase is Phase.UNVERIFIED
-        assert not sidecars[node].series[TICKET].has_ended
-    sidecars.configure("n3", free_disk=100 * GIB).restart("n3", store=True)
-    assert TICKET in open_problems(sidecars.run(5)["n1"]), "the new sidecar can't tell yet"
+        hosts.restart(node)
+        hosts.run(5, silent=["n3"], views=views)
+    hosts.run(65, silent=["n3"], views=views)
+    assert [(check, "n3", (), False) in hosts.alerts(node) for node in ("n1", "n2")] == [stays] * 2
 
 
-def test_a_fault_that_was_not_confirmed_when_its_sidecar_stopped_opens_no_ticket_later():
-    sidecars = long_silent(10)
-    assert [sidecars[node].series for node in ("n1", "n2")] == [{}, {}]
+@pytest.mark.parametrize("node", ["n1", "n3"])
+def test_a_sidecar_with_an_old_database_does_not_bring_back_a_repaired_fault(node):
+    sidecars = set_free_disk(waiting(), 0).run(8)
+    sidecars.stopped = {node}
+    set_free_disk(sidecars, 100 * GIB).run(4).now += WINDOW + 60
+    sidecars.run(4).restart(node, store=True)
+    assert [sidecars.run(0.5)[node].series for _ in range(12)] == [{}] * 12
 
 
 def test_a_new_sidecar_cannot_tell_that_a_disk_has_stopped_filling():

@@ -4,13 +4,14 @@ from collections.abc import Iterator
 from math import inf
 from typing import Final
 
-from raft_exporter.cluster.observation import LocalFault
+from raft_exporter.cluster.observation import LocalFault, Sight
 from raft_exporter.cluster.observation_log import Log
 from raft_exporter.health.alert_timers import TICKET_WAIT
 from raft_exporter.health.alerts.gravity import Gravity, gravity_of
 from raft_exporter.health.checks import CHECKS
 from raft_exporter.health.checks.certificates import SIDECAR_CERTIFICATE
 from raft_exporter.health.checks.check import HealthCheck
+from raft_exporter.health.checks.data_lost import DATA_LOST
 from raft_exporter.health.moment.moment import ClusterMoment
 from raft_exporter.health.past import Past, Topic, local_condition
 from raft_exporter.health.problems.of_members import restart_left
@@ -31,12 +32,19 @@ def find(moment: ClusterMoment, past: Past) -> Iterator[PresentProblem]:
 
 
 def left_behind(log: Log, moment: ClusterMoment, past: Past) -> Iterator[PresentProblem]:
-    """Yield the confirmed faults that a sidecar still saw when it went silent, before the ``past`` begins."""
+    """Yield the confirmed faults that a sidecar still saw when it went silent, before the ``past`` begins.
+
+    Other sidecars must have seen its server run since. Otherwise, the server's failure has its own alert, or
+    the whole log is outdated. A loss of data is left out, because the log forgets that a person has
+    accepted it.
+    """
     last = {process.node: stream for process, stream in log.streams.items() if stream.start <= past.now}
-    for node, entry in moment.witnesses.row.items():
-        for fault in sorted(
-            each for each in entry.seen.faults if not entry.is_fresh and each.check in _LOCAL
-        ):
+    running = (node for node, sight in moment.sights.items() if sight in {Sight.WELL, Sight.UNKNOWN})
+    row = moment.witnesses.row
+    silent = {node: row[node] for node in running if node in row and not row[node].is_fresh}
+    checks = _LOCAL.keys() - {DATA_LOST.name}
+    for node, entry in silent.items():
+        for fault in sorted(each for each in entry.seen.faults if each.check in checks):
             since = last[node].end - fault.wait
             if (earlier := last[node].entry_at(since)) and fault in earlier.seen.faults:
                 yield _problem(node, fault, moment, past)._replace(since=since)
