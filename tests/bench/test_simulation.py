@@ -145,12 +145,11 @@ def test_a_page_that_a_false_suspicion_has_inhibited_can_come_after_the_repair()
 
 
 @pytest.mark.slow
-def test_with_slow_scrapes_the_survivors_of_an_outage_get_a_late_ticket():
+def test_with_direct_notifications_the_survivors_of_an_outage_get_a_late_ticket():
     """See docs/development/wrong-reports.md. Here, the survivors include two non-voters."""
     found = [each.text for each in examine(11, shrink=False).violations]
-    late = "RaftNodeIsolated {0} at 163 s, but {0} works (scrapes every 60 s, group_wait 1 s)"
-    again = "RaftNoLeader at 116 s, after RaftNoLeader at 21 s (scrapes every 5 s, group_wait 1 s)"
-    assert found == [again, late.format("n4"), late.format("n5")]
+    late = "RaftNodeIsolated {0} at 180 s, but {0} works (direct, group_wait 1 s)"
+    assert found == [late.format("n4"), late.format("n5")]
 
 
 @pytest.mark.slow
