@@ -62,7 +62,8 @@ class _Progress(NamedTuple):
         period = stored.writes[-1] if stored.writes else None
         streams = stored.observations.log.streams if stored.observations else ()
         changes = tuple(change.at for stream in streams for change in stream.changes[-1:])
-        mark, members = stored.history and stored.history.mark, stored.memory.members if stored.memory else ()
+        mark = stored.history.mark if stored.history else None
+        members = stored.memory.members if stored.memory else ()
         has_fault = any(member.state is not State.ONLINE for member in members)
         return cls(period, mark, changes, stored.memory_at if has_fault else None)
 
