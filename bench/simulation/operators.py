@@ -42,7 +42,8 @@ from raft_exporter.health.pipeline import HealthChecks
 from raft_exporter.storage.event_recorder import EventRecorder
 from raft_exporter.storage.events import EventLog
 from raft_exporter.storage.overrides import OverrideService
-from raft_exporter.views.cluster_view import HealthView, ReporterView, cluster_view
+from raft_exporter.views.api_types import HealthView, ReporterView
+from raft_exporter.views.cluster_view import cluster_view
 from raft_exporter.views.exposition import Exposition
 from raft_exporter.views.metrics import WRITES_BLOCKED
 from raft_exporter.views.recovery import advice, plan_of

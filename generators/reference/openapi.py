@@ -29,7 +29,7 @@ from raft_exporter.views.api_responses import (
     Uptime,
     WritePeriods,
 )
-from raft_exporter.views.cluster_view import ClusterView
+from raft_exporter.views.api_types import ClusterView
 from raft_exporter.views.discovery import TargetGroup
 from raft_exporter.web.api import DEFAULT_EVENTS, LAST_NUMBER, WantedAcceptance, WantedOverride
 from raft_exporter.web.app import SERIES

@@ -15,7 +15,7 @@ from raft_exporter.cli.terminal import Terminal
 from raft_exporter.health.checks.check import Severity
 from raft_exporter.health.verdict.effect import Effect
 from raft_exporter.health.verdict.status import MUTED, OK, UNKNOWN, headline
-from raft_exporter.views.cluster_view import HealthView
+from raft_exporter.views.api_types import HealthView
 from raft_exporter.views.terminal.problems import EffectLine, problems
 from raft_exporter.web.client import SidecarClient
 

@@ -6,7 +6,7 @@ from raft_exporter.cli.sidecar_options import SidecarChoice
 from raft_exporter.health.inputs.templates import for_system
 from raft_exporter.health.verdict.status import MUTED, OK, UNKNOWN, headline
 from raft_exporter.runtime.errors import ClientError
-from raft_exporter.views.cluster_view import HealthView
+from raft_exporter.views.api_types import HealthView
 from raft_exporter.views.problems import SUSPECTED, problem_texts
 from raft_exporter.views.terminal.problems import Paragraph
 from raft_exporter.web.client import SidecarClient

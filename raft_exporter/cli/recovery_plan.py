@@ -9,7 +9,7 @@ from raft_exporter.cli.terminal import Terminal, plain_table
 from raft_exporter.health.advice.recovery import is_stopped, runs
 from raft_exporter.health.inputs.templates import for_system
 from raft_exporter.runtime.errors import ClientError
-from raft_exporter.views.cluster_view import ClusterView, MemberView
+from raft_exporter.views.api_types import ClusterView, MemberView
 from raft_exporter.views.member_lookup import find_members, why_not_one
 from raft_exporter.views.recovery import Plan, advice, data_losses, plan_of, rescue
 from raft_exporter.views.terminal.problems import Paragraph, problems

@@ -16,7 +16,8 @@ from raft_exporter.cluster.states import Detected, State
 from raft_exporter.cluster.thresholds import Policy, Thresholds
 from raft_exporter.runtime.errors import StoreError
 from raft_exporter.storage.evidence_log import Adopted, Began, Detection, Record, Restored, Took
-from raft_exporter.views.cluster_view import MemberView, member_view
+from raft_exporter.views.api_types import MemberView
+from raft_exporter.views.cluster_view import member_view
 
 _KNOWN: Final = frozenset(State) - {State.UNKNOWN}
 

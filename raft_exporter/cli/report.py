@@ -15,7 +15,7 @@ from raft_exporter.runtime.errors import StoreError
 from raft_exporter.runtime.text import one_line
 from raft_exporter.views import incident
 from raft_exporter.views.api_responses import Event, Events, WritePeriods
-from raft_exporter.views.cluster_view import ClusterView
+from raft_exporter.views.api_types import ClusterView
 from raft_exporter.views.host_facts import HostFacts
 from raft_exporter.views.times import local_time
 

@@ -15,7 +15,7 @@ from raft_exporter.health.advice.restart import RestartAdvice
 from raft_exporter.health.inputs.templates import for_system
 from raft_exporter.runtime.errors import ClientError, UnknownMemberError
 from raft_exporter.runtime.text import shown
-from raft_exporter.views.cluster_view import ClusterView, MemberView
+from raft_exporter.views.api_types import ClusterView, MemberView
 from raft_exporter.views.member_lookup import (
     find_members,
     has_address,

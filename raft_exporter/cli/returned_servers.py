@@ -11,7 +11,7 @@ from raft_exporter.cluster.states import State
 from raft_exporter.health.advice.restart import RestartAdvice
 from raft_exporter.health.verdict.standing import Standing
 from raft_exporter.runtime.errors import ClientError, UnknownMemberError
-from raft_exporter.views.cluster_view import ClusterView
+from raft_exporter.views.api_types import ClusterView
 from raft_exporter.views.member_lookup import find_members
 
 

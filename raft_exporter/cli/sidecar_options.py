@@ -9,14 +9,15 @@ from typing import Any, Final
 import click
 
 from raft_exporter.cli.flags import TOKEN
-from raft_exporter.cli.host_sidecars import host_sidecars, is_on_host
+from raft_exporter.cli.host_sidecars import HostSidecar, host_sidecars, is_on_host
 from raft_exporter.cli.output import show
 from raft_exporter.config.schema import TlsConfig
 from raft_exporter.runtime.errors import ClientError
 from raft_exporter.runtime.secret import Secret
 from raft_exporter.runtime.text import one_line, shown
+from raft_exporter.runtime.units import units
 from raft_exporter.runtime.unix_socket import LOCAL_URL, local_url
-from raft_exporter.views.cluster_view import MemberView
+from raft_exporter.views.api_types import MemberView
 from raft_exporter.views.member_lookup import find_members
 from raft_exporter.web.client import Credentials, FailoverClient, LocalClient, SidecarClient
 
@@ -46,23 +47,31 @@ class SidecarChoice:
 
     A host can have one sidecar for each system that it runs, such as Consul and Nomad.
 
-    ``url`` and ``system`` are the values of ``--url`` and ``--system``, or None. ``spare_urls`` lead to
-    other sidecars of the same cluster, for the case that the one at ``url`` fails.
+    ``url`` and ``system`` are the values of ``--url`` and ``--system``, or None. ``tls`` is None without
+    a TLS option. ``spare_urls`` lead to other sidecars of the same cluster, in case the one at ``url`` fails.
     """
 
     def __init__(
-        self, url: str | None, system: str | None, tls: TlsConfig, spare_urls: Sequence[str] = ()
+        self,
+        url: str | None = None,
+        system: str | None = None,
+        tls: TlsConfig | None = None,
+        spare_urls: Sequence[str] = (),
     ) -> None:
         self.url, self.system, self.tls = url, system, tls
         self._spare_urls = spare_urls
         self._credentials = _credentials()
-        self._all = host_sidecars()
-        self._on_host = self._all if any(each.unit.instance for each in self._all) else []
+        self._on_host = self._all if any(unit.instance for unit in units()) else []
         """The sidecars of this host among which a command chooses.
 
         The list is filled only if the host uses systemd's template unit, as in ``raft-exporter@vault``. On
         other hosts it is empty, and commands use the default socket or port.
         """
+
+    @functools.cached_property
+    def _all(self) -> list[HostSidecar]:
+        """All sidecars of this host. Reading their configurations is slow, and most commands need none."""
+        return host_sidecars()
 
     @functools.cached_property
     def candidates(self) -> dict[str, SidecarClient]:
@@ -139,9 +148,15 @@ class SidecarChoice:
             client = LocalClient(local_url(), *given, warn=_warn)
         else:
             client = self._of_member(url) or SidecarClient(url, *given, warn=_warn)
-        if own := next((each for each in self._all if each.is_at(client.url)), None):
-            client.for_others = own.for_others(*given)
+        client.for_others = functools.partial(self._for_others, client.url, client.for_others)
         return client
+
+    def _for_others(
+        self, url: str, otherwise: Callable[[], tuple[Credentials, TlsConfig]]
+    ) -> tuple[Credentials, TlsConfig]:
+        """Return how to reach the other sidecars of ``url``. If it is on this host, use its files."""
+        own = next((each for each in self._all if each.is_at(url)), None)
+        return own.for_others(self._credentials, self.tls or TlsConfig()) if own else otherwise()
 
     def _of_member(self, url: str) -> SidecarClient | None:
         """Return the client for an https URL that a sidecar of this host lists as that of a member.
@@ -151,7 +166,9 @@ class SidecarChoice:
         for own in self._all if url.startswith("https:") else ():
             if own.config is not None and own.url.startswith("unix:"):
                 local = SidecarClient(own.url)
-                local.for_others = own.for_others(self._credentials, self.tls)
+                local.for_others = functools.partial(
+                    own.for_others, self._credentials, self.tls or TlsConfig()
+                )
                 with suppress(ClientError):
                     for client in local.sidecars().values():
                         if client.url == url.rstrip("/"):
@@ -244,8 +261,8 @@ def _with_options(
             raise click.UsageError("--key-file requires --cert-file")
         if url and system:
             raise click.UsageError("expected --url or --system, not both")
+        tls = TlsConfig(ca_file, cert_file, key_file) if ca_file or cert_file else None
         # The last URL is asked first, because it is the one that counts for all other commands.
-        tls = TlsConfig(ca_file, cert_file, key_file)
         command(SidecarChoice(url[-1] if url else None, system, tls, url[:-1]), **options)
 
     return run

@@ -16,9 +16,10 @@ from raft_exporter.cli.duration import Duration
 from raft_exporter.cli.output import json_option, show_json
 from raft_exporter.cli.sidecar_options import SidecarChoice, with_choice
 from raft_exporter.cli.terminal import Terminal
+from raft_exporter.config.schema import TlsConfig
 from raft_exporter.runtime.errors import ClientError
 from raft_exporter.views.api_responses import MAX_EVENTS
-from raft_exporter.views.cluster_view import ClusterView
+from raft_exporter.views.api_types import ClusterView
 from raft_exporter.views.terminal.screen import ENTRIES, Screen, Watched, unanswered
 from raft_exporter.web.client import SidecarClient
 lazy from raft_exporter.cli.first_look.command import first_look  # aiohttp loads slowly
@@ -61,7 +62,7 @@ def status(
     if node is not None:
         if watch or as_json or details or sidecars.url or sidecars.system:
             raise click.UsageError("--node can't be used with --json, --watch, --details, --url or --system")
-        first_look(node, sidecars.tls, console)
+        first_look(node, sidecars.tls or TlsConfig(), console)
         return
     if watch and as_json:
         raise click.UsageError("expected either --watch or --json")

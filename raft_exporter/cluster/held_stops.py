@@ -9,7 +9,14 @@ import re
 from typing import Final, NamedTuple
 
 from raft_exporter.cluster.evidence import ReportedOverride
-from raft_exporter.cluster.override import MAX_TEXT
+from raft_exporter.cluster.override import MAX_TEXT, Override
+
+SYSTEMD: Final = "systemd"
+"""The author of the maintenances of raft-stop-in-turn@.service."""
+FORCED_STOP: Final = "it stops without its turn"
+"""The reason with which such a maintenance ends if its server stops although that is not safe."""
+_FORCED_REASONS: Final = {FORCED_STOP, "not safe in time"}
+"""The events that 0.11.0 has stored have the second reason."""
 
 _NOTE: Final = re.compile(
     r" \(waits until (\d\d):(\d\d):(\d\d) UTC, (?:shutdown|job (\d{1,10}(?: \d{1,10}){0,3}))\)\Z", re.ASCII
@@ -50,6 +57,11 @@ def with_note(reason: str, note: str) -> str:
 def without_note(reason: str) -> str:
     """Return the reason of an override without the note about a held stop, if it has one."""
     return _NOTE.sub("", reason)
+
+
+def is_forced_stop(cleared: Override) -> bool:
+    """Return whether a maintenance has ended because systemd stopped its server before that was safe."""
+    return cleared.author == SYSTEMD and cleared.reason in _FORCED_REASONS
 
 
 def held_stop(override: ReportedOverride, wall: float) -> HeldStop | None:

@@ -18,7 +18,7 @@ import yaml
 from raft_exporter.demo.ports import free_ports
 from raft_exporter.runtime.errors import ClientError, DemoError
 from raft_exporter.runtime.secret import Secret
-from raft_exporter.views.cluster_view import ClusterView
+from raft_exporter.views.api_types import ClusterView
 from raft_exporter.web.client import Credentials, SidecarClient
 
 _HOST: Final = "127.0.0.1"

@@ -5,7 +5,7 @@ from typing import TypeAlias
 
 from raft_exporter.cluster.evidence import Role
 from raft_exporter.cluster.states import State
-from raft_exporter.views.cluster_view import ClusterView
+from raft_exporter.views.api_types import ClusterView
 from raft_exporter.views.wording import leader_text, voters_and_tolerance
 
 Views: TypeAlias = Mapping[str, ClusterView | None]

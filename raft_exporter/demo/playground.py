@@ -16,7 +16,7 @@ from raft_exporter.demo.cluster import RaftNode
 from raft_exporter.demo.faults import ACTIONS, ALL, ANSWER, Action, NodeFaults
 from raft_exporter.demo.health import Views
 from raft_exporter.demo.monitoring import ActiveAlert
-from raft_exporter.views.cluster_view import ClusterView
+from raft_exporter.views.api_types import ClusterView
 from raft_exporter.web.page import POLICY, static_files
 
 _HOST: Final = "127.0.0.1"

@@ -9,7 +9,7 @@ from msgspec.structs import replace
 from raft_exporter.cluster.override import Override
 from raft_exporter.health.history.write_periods import WritePeriod
 from raft_exporter.storage.events import Entry
-from raft_exporter.views.cluster_view import ClusterView
+from raft_exporter.views.api_types import ClusterView
 from raft_exporter.views.wording import sentence
 
 MAX_EVENTS: Final = 1000

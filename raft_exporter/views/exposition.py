@@ -21,7 +21,8 @@ from raft_exporter.runtime.internal_errors import INTERNAL_ERRORS
 from raft_exporter.runtime.logs import OUTPUT
 from raft_exporter.sources.node_api.write_probe import WriteProbe
 from raft_exporter.views import metrics
-from raft_exporter.views.cluster_view import NodeView, node_view
+from raft_exporter.views.api_types import NodeView
+from raft_exporter.views.cluster_view import node_view
 from raft_exporter.views.member_metrics import MemberMetrics, one_of
 from raft_exporter.views.metrics import Metric
 from raft_exporter.views.problem_labels import EndedSeries

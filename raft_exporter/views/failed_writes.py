@@ -4,23 +4,11 @@ The probes measure the failure of writes directly, whereas a problem only names 
 the failed writes before the problems.
 """
 
-from msgspec import Struct
-
 from raft_exporter.cluster.observation import Probe
 from raft_exporter.health.outages import last_outage
 from raft_exporter.health.texts.isolation import own_name
 from raft_exporter.health.verdict.verdict import Verdict
-
-
-class FailedWrites(Struct, frozen=True):
-    """Since when the write probes fail (``since_seconds``), and through which servers.
-
-    Normally, ``through`` has the text "most servers". A sidecar that gets too few reports from the others
-    knows only its own probe. In that case, ``through`` names its own server.
-    """
-
-    through: str
-    since_seconds: float
+from raft_exporter.views.api_types import FailedWrites
 
 
 def failed_writes(verdict: Verdict) -> FailedWrites | None:

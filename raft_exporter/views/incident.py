@@ -35,7 +35,7 @@ from raft_exporter.health.write_sentences import in_timeline
 from raft_exporter.runtime.text import one_line
 from raft_exporter.storage.events import EntryKind
 from raft_exporter.views.api_responses import Event
-from raft_exporter.views.cluster_view import CheckView, HealthView
+from raft_exporter.views.api_types import CheckView, HealthView
 from raft_exporter.views.due_alerts import DueAlert, due_alerts
 from raft_exporter.views.earlier_events import blocked
 from raft_exporter.views.host_facts import JUST_BEFORE, HostFacts, strongest

@@ -8,7 +8,7 @@ from raft_exporter.cluster.states import State
 from raft_exporter.config.addresses import parse_address
 from raft_exporter.runtime.errors import ConfigError
 from raft_exporter.runtime.text import one_line, shown
-from raft_exporter.views.cluster_view import MemberView
+from raft_exporter.views.api_types import MemberView
 
 _LISTED: Final = 10
 """The number of members that an error lists."""

@@ -16,7 +16,8 @@ from raft_exporter.cluster.states import NEVER, State
 from raft_exporter.health.pipeline import HealthChecks
 from raft_exporter.health.verdict.verdict import Verdict
 from raft_exporter.views import metrics
-from raft_exporter.views.cluster_view import MemberView, member_view
+from raft_exporter.views.api_types import MemberView
+from raft_exporter.views.cluster_view import member_view
 from raft_exporter.views.metrics import Metric
 from raft_exporter.views.problem_labels import LOOKBACK
 from raft_exporter.views.text_format import Buckets, Family, Sample

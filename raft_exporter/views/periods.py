@@ -16,7 +16,7 @@ from raft_exporter.health.history.write_periods import Span
 from raft_exporter.health.problems.problem import OpenedAlert
 from raft_exporter.storage.events import EntryKind
 from raft_exporter.views.api_responses import Event
-from raft_exporter.views.cluster_view import CheckView
+from raft_exporter.views.api_types import CheckView
 
 
 class DatedAlert(NamedTuple):

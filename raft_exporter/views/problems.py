@@ -10,10 +10,10 @@ from raft_exporter.health.checks.check import Severity
 from raft_exporter.health.checks.node import NODE_ISOLATED
 from raft_exporter.health.problems.folds import RELATED
 from raft_exporter.health.write_sentences import have_failed
-from raft_exporter.views.cluster_view import CheckView, HealthView
+from raft_exporter.views.api_types import CheckView, HealthView
 from raft_exporter.views.times import duration
 
-MUTED: Final = "muted by an override"
+MUTED: Final = "muted"
 SUSPECTED: Final = "suspected"
 MEASURED: Final = "measured"
 

@@ -2,23 +2,11 @@
 
 from typing import Final
 
-from msgspec import Struct
-
 from raft_exporter.health.history.write_periods import impact, union, without
 from raft_exporter.health.outages import WriteRecord
+from raft_exporter.views.api_types import RecentWrites
 
 _HOUR: Final = 3600.0
-
-
-class RecentWrites(Struct, frozen=True, order=True):
-    """A period of the last hour in which the cluster's writes were ``accepted`` or ``blocked``.
-
-    ``start`` and ``end`` are Unix times.
-    """
-
-    start: float
-    end: float
-    state: str
 
 
 def recent_writes(record: WriteRecord, wall: float) -> tuple[RecentWrites, ...]:

@@ -25,7 +25,7 @@ from raft_exporter.health.inputs.profile import Profile
 from raft_exporter.health.inputs.signs import CHECK_VOLUME, NO_INIT
 from raft_exporter.health.inputs.templates import TemplateContext
 from raft_exporter.runtime.text import one_line
-from raft_exporter.views.cluster_view import CheckView, ClusterView, HealthView, MemberView, NodeView
+from raft_exporter.views.api_types import CheckView, ClusterView, HealthView, MemberView, NodeView
 
 Plan: TypeAlias = RecoveryPlan[MemberView]
 

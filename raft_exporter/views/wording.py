@@ -2,12 +2,13 @@
 
 from typing import Final
 
+from raft_exporter.cluster.held_stops import is_forced_stop
 from raft_exporter.cluster.override import Override
 from raft_exporter.cluster.states import REASONS, State
 from raft_exporter.health.checks import ending_word, past_summary
 from raft_exporter.health.problems.problem import OVERRIDE
 from raft_exporter.storage.events import Entry, EntryKind
-from raft_exporter.views.cluster_view import ClusterView, QuorumView
+from raft_exporter.views.api_types import ClusterView, QuorumView
 from raft_exporter.views.times import UNKNOWN, duration
 
 _NODE_EVENTS: Final[dict[EntryKind, str]] = {
@@ -61,7 +62,7 @@ def sentence(entry: Entry) -> str:
         lasted = "" if entry.before_for is None else f" after {duration(entry.before_for)}"
         summary = past_summary(entry.check or "", name or "") or entry.summary
         if entry.replaced_by == OVERRIDE:
-            return f"muted by an override{lasted}: {entry.summary}"
+            return f"muted{lasted}: {entry.summary}"
         outcome = f"replaced by {entry.replaced_by}" if entry.replaced_by else ending_word(entry.check or "")
         return f"{outcome}{lasted}: {summary or 'a problem'}"
     if entry.summary is not None:
@@ -95,6 +96,8 @@ def _override_event(kind: EntryKind, override: Override, peer: str) -> str:
     author, state = override.author, override.state
     reason = f": {override.reason}" if override.reason else ""
     period = duration(override.expires_at - override.set_at)
+    if kind is EntryKind.OVERRIDE_CLEARED and is_forced_stop(override):
+        return f"systemd forced the stop of {peer} before it was safe"
     if override.until_online:
         return {
             EntryKind.OVERRIDE_CLEARED: f"{author} ended the maintenance of {peer}{reason}",

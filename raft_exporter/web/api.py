@@ -41,7 +41,7 @@ from raft_exporter.views.api_responses import (
     WritePeriods,
     named_events,
 )
-from raft_exporter.views.cluster_view import ClusterView
+from raft_exporter.views.api_types import ClusterView
 from raft_exporter.views.discovery import TargetGroup, with_own_address
 from raft_exporter.views.member_lookup import find_members, why_not_one, with_addresses
 from raft_exporter.views.wording import names
@@ -342,11 +342,11 @@ class Handlers:
     def _no_override(self, peer: str) -> str:
         holders = {mute.node for mute in self._parts.mutes() if mute.peer == peer}
         if not holders:
-            return f"{shown(names(self._parts.view()).get(peer, peer))} has no override"
+            return f"{shown(names(self._parts.view()).get(peer, peer))} has no maintenance or override"
         hosts = with_addresses([member for member in self._parts.view().members if member.id in holders])
         return (
-            f"only the sidecar of {hosts or 'a former member'} has this override: end it there, or wait "
-            "until it expires. If all sidecars have the same web.token_file, each one can end an override"
+            f"only the sidecar of {hosts or 'a former member'} has this maintenance or override: end it "
+            "there, or wait until it expires. If all sidecars have the same web.token_file, each can end it"
         )
 
     async def _save(self) -> tuple[bool, str]:

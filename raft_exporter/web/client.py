@@ -36,7 +36,7 @@ from raft_exporter.views.api_responses import (
     OverrideSet,
     Uptime,
 )
-from raft_exporter.views.cluster_view import ClusterView, HealthView
+from raft_exporter.views.api_types import ClusterView, HealthView
 from raft_exporter.views.discovery import TargetGroup
 from raft_exporter.views.member_lookup import find_members
 from raft_exporter.views.wording import names
@@ -112,7 +112,6 @@ class Credentials(Struct, frozen=True):
 
 
 _NO_CREDENTIALS: Final = Credentials()
-_NO_TLS: Final = TlsConfig()
 
 
 class _SocketAdapter(HTTPAdapter):
@@ -148,7 +147,7 @@ class SidecarClient:
         self,
         url: str,
         credentials: Credentials = _NO_CREDENTIALS,
-        tls: TlsConfig = _NO_TLS,
+        tls: TlsConfig | None = None,
         warn: Callable[[str], None] = lambda _: None,
     ) -> None:
         self._session = requests.Session()
@@ -163,8 +162,11 @@ class SidecarClient:
         Empty unless the command has looked up the host's sidecars by system.
         """
         self._session.mount("https://", TlsAdapter(self.url, tls))
-        self.for_others = credentials, tls
-        """The credentials and the TLS settings with which :meth:`sidecars` connects."""
+        self.for_others: Callable[[], tuple[Credentials, TlsConfig]] = lambda: (
+            credentials,
+            tls or TlsConfig(),
+        )
+        """Returns the credentials and the TLS settings with which :meth:`sidecars` connects."""
         self._warn = warn
         self._is_exposed = is_plain_to_another_host(self.url)
         self._credentials = replace(credentials, token=None) if self._is_exposed else credentials
@@ -249,7 +251,7 @@ class SidecarClient:
 
         A client gets credentials only if its connection uses HTTPS, and verifies the certificate.
         """
-        given, tls = self.for_others
+        given, tls = self.for_others()
         clients = {}
         for group in self._targets():
             peer, scheme = group.labels.get("__meta_raft_peer", ""), group.labels.get("__scheme__", "http")

@@ -29,14 +29,15 @@ class TlsAdapter(HTTPAdapter):
     The library's own adapter differs from them. For example, it does not trust an intermediate CA alone.
     """
 
-    def __init__(self, url: str, tls: TlsConfig) -> None:
+    def __init__(self, url: str, tls: TlsConfig | None) -> None:
         super().__init__()
         self._url, self._tls = url, tls
 
     @cached_property
     def _pool(self) -> HTTPSConnectionPool:
+        tls = self._tls or TlsConfig()
         try:
-            context = tls_context(self._tls)
+            context = tls_context(tls)
         except NodeError as error:
             raise ClientError(str(error)) from error
         parts = urlsplit(self._url)
@@ -45,7 +46,7 @@ class TlsAdapter(HTTPAdapter):
             parts.port or 443,
             cert_reqs=context.verify_mode,
             ssl_context=context,
-            server_hostname=self._tls.server_name,
+            server_hostname=tls.server_name,
         )
 
     def get_connection_with_tls_context(self, *_: object, **__: object) -> HTTPSConnectionPool:

@@ -16,7 +16,7 @@ from raft_exporter.cluster.override import FORCED
 from raft_exporter.cluster.states import REASONS, Reason
 from raft_exporter.storage.events import Entry
 from raft_exporter.views.api_responses import Events, named_events
-from raft_exporter.views.cluster_view import ClusterView
+from raft_exporter.views.api_types import ClusterView
 from raft_exporter.web.access import Rights
 
 MAX_STREAMS: Final = 64

@@ -43,7 +43,7 @@ def restart_clock(monkeypatch):
     """A clock for the commands for a restart alone, because a sidecar runs in this process too."""
     clock = Clock()
     time = SimpleNamespace(monotonic=lambda: clock.now, sleep=clock.sleep)
-    for name in ("maintenance", "safe_to_restart", "orderly_stop"):
+    for name in ("turns", "systemd_hooks", "safe_to_restart", "orderly_stop"):
         monkeypatch.setattr(f"raft_exporter.cli.{name}.time", time)
     monkeypatch.setattr(signal, "signal", lambda *_: None)
     return clock

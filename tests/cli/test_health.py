@@ -8,7 +8,7 @@ import pytest
 from msgspec.structs import replace
 
 from raft_exporter.health.texts.held_stops import HeldStops
-from raft_exporter.views.cluster_view import HealthView
+from raft_exporter.views.api_types import HealthView
 from raft_exporter.web.client import SidecarClient
 from tests.cli.commands import API, answer, failure, run
 from tests.web.fake_sidecar import offline_check
@@ -25,7 +25,7 @@ SOLVED = replace(OFFLINE, summary="n3 was offline.", ends_in_seconds=110.0)
         (HealthView("ok", ()), 0, "ok\n"),
         (HealthView("warning", (OFFLINE,)), 1, f"warning\nwarning: {PROBLEM}"),
         (HealthView("critical", (OFFLINE,)), 2, f"critical\nwarning: {PROBLEM}"),
-        (HealthView("ok", (replace(OFFLINE, muted=True),)), 0, f"ok\nmuted by an override: {PROBLEM}"),
+        (HealthView("ok", (replace(OFFLINE, muted=True),)), 0, f"ok\nmuted: {PROBLEM}"),
         (HealthView("unknown", (), "n2 is unknown."), 3, "unknown\nunknown: n2 is unknown.\n"),
         (
             HealthView("ok", (), held_stops=HeldStops(("n1",), "n1 stops at noon.", "Cancel it.")),

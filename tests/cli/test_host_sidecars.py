@@ -48,7 +48,7 @@ def clock(monkeypatch):
     """A clock for the commands alone: the sidecars run in this process too."""
     clock = Clock()
     time = SimpleNamespace(monotonic=lambda: clock.now, sleep=clock.sleep)
-    for name in ("maintenance", "safe_to_restart"):
+    for name in ("turns", "systemd_hooks", "safe_to_restart"):
         monkeypatch.setattr(importlib.import_module(f"raft_exporter.cli.{name}"), "time", time)
     monkeypatch.setattr(signal, "signal", lambda *_: None)
     return clock

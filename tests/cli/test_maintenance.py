@@ -39,7 +39,7 @@ def clock(monkeypatch):
     """A clock for the command alone: the sidecar runs in this process too."""
     clock = Clock()
     time = SimpleNamespace(monotonic=lambda: clock.now, sleep=clock.sleep)
-    monkeypatch.setattr(importlib.import_module("raft_exporter.cli.maintenance"), "time", time)
+    monkeypatch.setattr(importlib.import_module("raft_exporter.cli.turns"), "time", time)
     monkeypatch.setattr(importlib.import_module("raft_exporter.cli.safe_to_restart"), "time", time)
     monkeypatch.setattr(signal, "signal", lambda *_: None)
     return clock

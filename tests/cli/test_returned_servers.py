@@ -6,7 +6,7 @@ from msgspec.structs import replace
 from raft_exporter.cluster.evidence import Suffrage
 from raft_exporter.cluster.states import State
 from raft_exporter.health.verdict.standing import Standing
-from raft_exporter.views.cluster_view import OverrideView
+from raft_exporter.views.api_types import OverrideView
 from raft_exporter.web.client import SidecarClient
 from tests.cli.commands import run
 from tests.web.fake_sidecar import cluster, member

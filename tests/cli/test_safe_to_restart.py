@@ -4,7 +4,7 @@ import pytest
 
 from raft_exporter.cli.safe_to_restart import wait_until_safe
 from raft_exporter.runtime.errors import UnknownMemberError
-from raft_exporter.views.cluster_view import HealthView
+from raft_exporter.views.api_types import HealthView
 from tests.cli.commands import API, answer, run
 from tests.web.fake_sidecar import cluster, member, offline_check
 

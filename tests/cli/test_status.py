@@ -29,7 +29,8 @@ from raft_exporter.cluster.states import Reason, State
 from raft_exporter.cluster.thresholds import Thresholds
 from raft_exporter.storage.events import Entry, EntryKind
 from raft_exporter.views.api_responses import Event, Events
-from raft_exporter.views.cluster_view import ClusterView, cluster_view
+from raft_exporter.views.api_types import ClusterView
+from raft_exporter.views.cluster_view import cluster_view
 from tests.cli.commands import API, NO_QUERY, NO_SIDECAR, URL, answer, printed
 from tests.cli.conftest import AT, ctrl_c
 from tests.web.fake_sidecar import cluster, member

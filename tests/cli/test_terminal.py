@@ -19,7 +19,7 @@ from raft_exporter.cluster.thresholds import Thresholds
 from raft_exporter.storage.events import Entry, EntryKind
 from raft_exporter.storage.evidence_log import EvidenceLog
 from raft_exporter.views.api_responses import Check, Checkup
-from raft_exporter.views.cluster_view import HealthView
+from raft_exporter.views.api_types import HealthView
 from tests.cli.commands import run
 from tests.cli.raft_ports import node
 from tests.web.fake_sidecar import TOKEN, FakeSidecar, cluster, member, offline_check, overridden

@@ -6,7 +6,8 @@ from raft_exporter.cluster.evidence import NodeIdentity, Role, Server
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import Reason, State
 from raft_exporter.cluster.thresholds import Thresholds
-from raft_exporter.views.cluster_view import ClusterView, cluster_view
+from raft_exporter.views.api_types import ClusterView
+from raft_exporter.views.cluster_view import cluster_view
 
 ONLINE = (State.ONLINE, Reason.FRESH)
 

@@ -12,7 +12,7 @@ from raft_exporter.health.history.write_periods import impact
 from raft_exporter.health.inputs.durations import exactly
 from raft_exporter.health.observing import observer
 from raft_exporter.health.problems.problem import Phase
-from raft_exporter.views.failed_writes import FailedWrites
+from raft_exporter.views.api_types import FailedWrites
 from raft_exporter.views.problems import problem_texts
 from tests.cluster.story import unanswered, unreachable
 from tests.health.sidecars import ProbingSidecars, Sidecars

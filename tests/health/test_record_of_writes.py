@@ -8,7 +8,7 @@ from raft_exporter.health.alert_timers import NEW_STEP
 from raft_exporter.health.history.write_periods import impact
 from raft_exporter.health.moment.writes import Work
 from raft_exporter.health.write_sentences import STILL_SLOW
-from raft_exporter.views.failed_writes import FailedWrites
+from raft_exporter.views.api_types import FailedWrites
 from tests.cluster.story import unanswered
 from tests.health.alerts.outages import resolutions
 from tests.health.probing import alerts, only_sidecar, raised, running, with_writes_of

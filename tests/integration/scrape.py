@@ -13,7 +13,7 @@ from lab.raftnodes.answers import metrics_text
 from lab.raftnodes.cluster import Cluster
 from raft_exporter.demo.cluster import SidecarProcess, until
 from raft_exporter.runtime.errors import DemoError
-from raft_exporter.views.cluster_view import ClusterView, MemberView
+from raft_exporter.views.api_types import ClusterView, MemberView
 
 FAILURE_STATES: Final = ("suspect", "stalled", "asymmetric", "recovering", "offline")
 PATIENCE: Final = 60.0

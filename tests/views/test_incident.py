@@ -8,7 +8,7 @@ from raft_exporter.cluster.states import Reason, State
 from raft_exporter.health.history.write_periods import WritePeriod
 from raft_exporter.storage.events import EntryKind
 from raft_exporter.views.api_responses import Event
-from raft_exporter.views.cluster_view import HealthView
+from raft_exporter.views.api_types import HealthView
 from raft_exporter.views.incident import report
 from raft_exporter.views.timeline import timeline
 from raft_exporter.views.times import local_time

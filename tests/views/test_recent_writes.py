@@ -2,7 +2,8 @@
 
 from raft_exporter.health.history.write_periods import WritePeriod
 from raft_exporter.health.outages import WriteRecord
-from raft_exporter.views.recent_writes import RecentWrites, recent_writes
+from raft_exporter.views.api_types import RecentWrites
+from raft_exporter.views.recent_writes import recent_writes
 
 
 def test_it_has_the_last_hour_and_leaves_out_unknown_time():

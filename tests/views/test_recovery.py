@@ -9,7 +9,7 @@ from msgspec.structs import replace
 from raft_exporter.cluster.evidence import Suffrage
 from raft_exporter.cluster.states import Reason, State
 from raft_exporter.health.checks.check import Severity
-from raft_exporter.views.cluster_view import HealthView
+from raft_exporter.views.api_types import HealthView
 from raft_exporter.views.recovery import plan_of
 from tests.cli.commands import answer, run
 from tests.systems.recipes import recipe

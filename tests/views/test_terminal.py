@@ -16,7 +16,7 @@ from raft_exporter.cluster.states import REASONS, Reason, State
 from raft_exporter.cluster.thresholds import Thresholds
 from raft_exporter.storage.events import EntryKind
 from raft_exporter.views.api_responses import Event
-from raft_exporter.views.cluster_view import (
+from raft_exporter.views.api_types import (
     ClusterView,
     HealthView,
     LinkView,
@@ -202,7 +202,7 @@ def test_unknown_values_are_dashes():
     cluster = replace(
         cluster,
         node=NodeView(None, None, True, Role.UNKNOWN, None, None, None, None, None, False, None, None, None),
-        quorum=QuorumView.of(None, None),
+        quorum=QuorumView(None, None, None, None, None),
     )
     lines = text(cluster).splitlines()
     assert lines[0] == "unknown node: role unknown, term -, leader unknown"

@@ -5,6 +5,7 @@ import time
 import pytest
 from msgspec.structs import replace
 
+from raft_exporter.cluster.held_stops import FORCED_STOP
 from raft_exporter.cluster.override import FORCED, Override
 from raft_exporter.cluster.states import REASONS, Reason, State
 from raft_exporter.health.checks import CHECKS, past_summary
@@ -52,7 +53,7 @@ SENTENCES = {
     "ann cleared the override for n2: done": event(
         "OVERRIDE_CLEARED", override=replace(OVERRIDE, state="", reason="done")
     ),
-    "muted by an override after 36s: n2 is down.": event(
+    "muted after 36s: n2 is down.": event(
         "CHECK_CLEARED",
         check="quorum_at_risk",
         before_for=36.0,
@@ -62,6 +63,9 @@ SENTENCES = {
     "ann started a maintenance of n2 (at most 2h00m): disk swap": event("OVERRIDE_SET", override=MAINTENANCE),
     "ann ended the maintenance of n2: done": event(
         "OVERRIDE_CLEARED", override=replace(MAINTENANCE, state="", reason="done")
+    ),
+    "systemd forced the stop of n2 before it was safe": event(
+        "OVERRIDE_CLEARED", override=replace(MAINTENANCE, state="", author="systemd", reason=FORCED_STOP)
     ),
     "the maintenance of n2 expired (started by ann)": event("OVERRIDE_EXPIRED", override=MAINTENANCE),
     "override offline for n2 expired (set by ann)": event("OVERRIDE_EXPIRED", override=OVERRIDE),

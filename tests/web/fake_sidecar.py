@@ -29,8 +29,9 @@ from raft_exporter.storage.acceptances import AcceptanceService
 from raft_exporter.storage.event_recorder import EventRecorder
 from raft_exporter.storage.events import Entry, EntryKind, EventLog
 from raft_exporter.storage.overrides import OverrideService
+from raft_exporter.views import cluster_view
 from raft_exporter.views.api_responses import Check, Checkup
-from raft_exporter.views.cluster_view import (
+from raft_exporter.views.api_types import (
     CheckView,
     ClusterView,
     HealthView,
@@ -38,7 +39,6 @@ from raft_exporter.views.cluster_view import (
     MemberView,
     NodeView,
     OverrideView,
-    QuorumView,
     ReporterView,
     SilenceView,
 )
@@ -103,7 +103,7 @@ def quorum_view(states, configuration_index):
     online, unknown, needed = states.count(State.ONLINE), states.count(State.UNKNOWN), len(states) // 2 + 1
     tolerance = None if unknown else online - needed
     quorum = Quorum(len(states), needed, online, unknown, tolerance, lost=online + unknown < needed)
-    return QuorumView.of(quorum, configuration_index)
+    return cluster_view.quorum_view(quorum, configuration_index)
 
 
 def link_to(one: MemberView) -> LinkView:

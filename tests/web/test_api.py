@@ -20,7 +20,7 @@ from raft_exporter.runtime.errors import ConfigError
 from raft_exporter.runtime.secret import Secret
 from raft_exporter.sources.sidecars.report import decode, encode
 from raft_exporter.storage.events import Entry, EntryKind, evidence_ages
-from raft_exporter.views import cluster_view
+from raft_exporter.views import api_types
 from raft_exporter.views.api_responses import (
     ActiveOverride,
     ActiveOverrides,
@@ -31,7 +31,7 @@ from raft_exporter.views.api_responses import (
     OverrideCleared,
     OverrideSet,
 )
-from raft_exporter.views.cluster_view import ClusterView
+from raft_exporter.views.api_types import ClusterView
 from raft_exporter.web import api
 from tests.web.fake_sidecar import TOKEN, FakeSidecar, cluster, member
 
@@ -194,7 +194,7 @@ async def test_an_override_is_set_listed_and_cleared(client):
     assert await client.get("overrides") == (200, {"overrides": [active]})
     assert await client.clear() == (200, {"peer": "n2", "stored": True})
     assert await client.get("overrides") == (200, {"overrides": []})
-    assert await client.clear() == (404, {"error": "'n2' has no override"})
+    assert await client.clear() == (404, {"error": "'n2' has no maintenance or override"})
 
 
 @pytest.mark.parametrize(("fields", "seconds"), [({}, 3600), ({"for_seconds": MAX_SECONDS}, 30 * 86400)])
@@ -432,13 +432,13 @@ def test_the_documented_report_is_valid_and_complete():
     [
         ClusterView,
         *(
-            cluster_view.NodeView,
-            cluster_view.QuorumView,
-            cluster_view.MemberView,
-            cluster_view.OverrideView,
-            cluster_view.SilenceView,
+            api_types.NodeView,
+            api_types.QuorumView,
+            api_types.MemberView,
+            api_types.OverrideView,
+            api_types.SilenceView,
         ),
-        *(cluster_view.ReporterView, cluster_view.LinkView),
+        *(api_types.ReporterView, api_types.LinkView),
         *(Check, Checkup),
         *(Event, Events, ActiveOverride, ActiveOverrides, OverrideSet, OverrideCleared),
     ],
@@ -474,5 +474,5 @@ async def test_an_override_of_another_sidecar_is_listed_but_cannot_be_cleared(si
     assert (mute["peer"], mute["node"], mute["expires_in_seconds"]) == ("n2", holder, 60)
     status, answer = await client.clear("n2")
     assert status == 404
-    assert answer["error"].startswith(f"only the sidecar of {named} has this override: end it there")
-    assert await client.clear("n1") == (404, {"error": "'n1' has no override"})
+    assert answer["error"].startswith(f"only the sidecar of {named} has this maintenance or override: end it")
+    assert await client.clear("n1") == (404, {"error": "'n1' has no maintenance or override"})

@@ -18,7 +18,8 @@ from raft_exporter.cluster.evidence import Configuration, NodeIdentity, Server
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import State
 from raft_exporter.cluster.thresholds import Thresholds
-from raft_exporter.views.cluster_view import ClusterView, cluster_view
+from raft_exporter.views.api_types import ClusterView
+from raft_exporter.views.cluster_view import cluster_view
 from raft_exporter.views.exposition import Exposition
 from raft_exporter.web import page
 from raft_exporter.web.access import Access
@@ -185,7 +186,7 @@ async def test_all_files_of_the_page_are_served_with_a_strict_content_security_p
     assert "http" not in POLICY
 
 
-@pytest.mark.parametrize("path", ["/page/", "/page/../page.py", "/page/%2e%2e/page.py", "/page/index.html"])
+@pytest.mark.parametrize("path", ["/page/../page.py", "/page/%2e%2e/page.py", "/page/alerts.md"])
 async def test_other_files_are_not_served(path: str) -> None:
     async with served(Application()) as (session, url):
         assert (await session.get(URL(url + path, encoded=True))).status == 404

@@ -6,7 +6,7 @@ from playwright.sync_api import expect
 
 from generators.pictures.camera import CHROMIUM_FLAGS
 from lab.programs import find
-from raft_exporter.views.cluster_view import OverrideView
+from raft_exporter.views.api_types import OverrideView
 from tests.e2e.browser import CONNECTION_ERRORS, appearance_faults, set_visibility
 from tests.web.fake_sidecar import TOKEN, FakeSidecar, cluster, member
 
@@ -116,10 +116,26 @@ def test_a_maintenance_that_the_page_has_not_shown_yet_is_not_replaced(show):
     set_visibility(page, "hidden")  # ends the stream
     sidecar.view = in_maintenance()
     press(page, "Set")
-    expect(page.locator("#change-error")).to_have_text(
-        "n2 has just got another override. Nothing was changed."
-    )
+    expect(page.locator("#change-error")).to_have_text("Someone else has just muted n2. Nothing was changed.")
     expect(page.get_by_label("End bob's maintenance")).to_be_visible()
+    assert sidecar.overrides.active() == ()
+
+
+def test_a_maintenance_is_never_called_an_override(show):
+    sidecar, status_page = show(THREE)
+    page, dialog = status_page.page, status_page.page.get_by_role("dialog")
+    fill(page)
+    page.get_by_label("State").select_option("maintenance")
+    expect(page.locator("#change-title")).to_have_text("Start a maintenance of n2")
+    expect(dialog).not_to_contain_text("override", ignore_case=True, use_inner_text=True)
+    press(page, "Start")
+    expect(dialog).to_be_hidden()
+    assert [each.until_online for each in sidecar.overrides.active()] == [True]
+    sidecar.view = in_maintenance()
+    page.get_by_role("button", name="End the maintenance of n2").click()
+    expect(dialog).not_to_contain_text("override", ignore_case=True, use_inner_text=True)
+    press(page, "End")
+    expect(dialog).to_be_hidden()
     assert sidecar.overrides.active() == ()
 
 

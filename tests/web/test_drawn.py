@@ -15,10 +15,9 @@ from raft_exporter.health.texts.held_stops import HeldStops
 from raft_exporter.health.verdict.effect import EFFECT_LABELS, Effect
 from raft_exporter.health.verdict.standing import Standing
 from raft_exporter.storage.events import Entry, EntryKind, EventLog
-from raft_exporter.views.cluster_view import BlindSpot, HealthView, LinkView
+from raft_exporter.views.api_types import BlindSpot, HealthView, LinkView, RecentWrites
 from raft_exporter.views.colours import EFFECT_COLOURS
 from raft_exporter.views.discovery import TargetGroup
-from raft_exporter.views.recent_writes import RecentWrites
 from raft_exporter.views.times import duration
 from raft_exporter.views.wording import voters_and_tolerance
 from raft_exporter.web import stream
@@ -357,6 +356,25 @@ def test_the_manual_fits_a_phone_and_its_policy_blocks_nothing(show):
         assert page.evaluate("document.documentElement.scrollWidth") <= 390, route.path
 
 
+def test_a_phone_gets_from_the_middle_of_the_runbook_to_another_alert_and_another_chapter(show):
+    sidecar, status_page = show(THREE)
+    page = status_page.page
+    status_page.allow(r"icon\.svg: net::ERR_ABORTED")
+    page.set_viewport_size({"width": 390, "height": 800})
+    page.goto(f"{sidecar.url}/page/runbook.html#raftquorumatrisk")
+    header = page.locator("header")
+    expect(header).to_be_in_viewport(ratio=1)
+    header.get_by_role("link", name="Contents").click()
+    page.get_by_role("navigation", name="Contents").get_by_role("link", name="RaftNoLeader").click()
+    expect(page.locator("#raftnoleader")).to_be_in_viewport()
+    assert page.locator("#raftnoleader").bounding_box()["y"] >= header.bounding_box()["height"]
+    header.get_by_role("link", name="Manual").click()
+    page.get_by_role("link", name="Restart all servers").click()
+    expect(page.locator("#restart-all-servers")).to_be_in_viewport()
+    page.goto(f"{sidecar.url}/page/")
+    assert appearance_faults(page) == []
+
+
 def test_each_link_in_the_served_manual_has_a_target(show):
     sidecar, status_page = show(THREE)
     page = status_page.page
@@ -591,7 +609,7 @@ def test_markup_is_shown_as_text(show):
     page.get_by_label("Token").fill(TOKEN)
     page.get_by_role("button", name="Set").click()
     expect(page.locator("#announcement")).to_have_text(
-        "Override changed, but not stored: a restart of this sidecar reverts it."
+        "The change is not stored: a restart of this sidecar reverts it."
     )
     assert page.locator("img").count() == 0
 
@@ -601,7 +619,9 @@ def test_without_a_token_the_page_explains_how_to_set_overrides(show):
     expect(status_page.page.locator("#no-changes")).to_be_hidden()
     expect(status_page.page.get_by_role("button", name="override")).to_have_count(3)
     sidecar.access.take(None, None)
-    expect(status_page.page.locator("#no-changes")).to_contain_text("To change overrides, set web.token_file")
+    expect(status_page.page.locator("#no-changes")).to_contain_text(
+        "To make changes here, set web.token_file"
+    )
     expect(status_page.page.get_by_role("button", name="override")).to_have_count(0)
     expect(status_page.page.get_by_role("columnheader", name="Override")).to_have_count(0)
 

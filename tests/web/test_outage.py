@@ -6,7 +6,7 @@ from playwright.sync_api import expect
 
 from raft_exporter.cluster.states import Reason, State
 from raft_exporter.health.verdict.verdict import QUORUM_IS_LOST
-from raft_exporter.views.failed_writes import FailedWrites
+from raft_exporter.views.api_types import FailedWrites
 from tests.e2e.browser import CONNECTION_ERRORS, appearance_faults, set_visibility
 from tests.web.fake_sidecar import cluster, member, offline_check
 

@@ -7,7 +7,7 @@ from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 
 from raft_exporter.cli.alert_path.server import written
-from raft_exporter.views.cluster_view import ClusterView, MemberView
+from raft_exporter.views.api_types import ClusterView, MemberView
 
 
 class Target(NamedTuple):

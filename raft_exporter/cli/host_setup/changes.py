@@ -45,7 +45,7 @@ from raft_exporter.runtime.units import PLAIN, Unit
 _REPLICATED_WITHIN: Final = 15.0
 """Seconds to wait at most until the local server knows a new token or policy rule."""
 _PAIR: Final = CERT, KEY
-_INSTALL: Final = "install the package, or follow the page Installation of the docs"
+_INSTALL: Final = "install the package, or follow Installation in the manual"
 
 
 class SetupChange(NamedTuple):

@@ -18,5 +18,5 @@ def systemd_warnings() -> Iterator[str]:
     if (found := re.match(rb"systemd (\d+)", output)) and int(found[1]) < _MINIMUM:
         yield (
             f"systemd {int(found[1])} is older than {_MINIMUM}, and may ignore a part of the unit's "
-            "hardening. See 'Older systemd' in the page Installation of the docs"
+            "hardening. See Installation in the manual, under 'Packages'"
         )

@@ -9,7 +9,7 @@ from rich.table import Table
 from rich.text import Text
 
 from raft_exporter.cluster.links import LinkState
-from raft_exporter.views.cluster_view import ClusterView, LinkView, ReporterView
+from raft_exporter.views.api_types import ClusterView, LinkView, ReporterView
 from raft_exporter.views.times import UNKNOWN, duration
 
 _MIN_COLUMN: Final = len("refused")

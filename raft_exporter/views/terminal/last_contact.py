@@ -7,7 +7,7 @@ from msgspec import Struct
 from rich.cells import cell_len
 from rich.text import Text
 
-from raft_exporter.views.cluster_view import ClusterView
+from raft_exporter.views.api_types import ClusterView
 from raft_exporter.views.times import duration
 
 _MARKED: Final = {

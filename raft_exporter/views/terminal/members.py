@@ -11,7 +11,7 @@ from rich.text import Text
 from raft_exporter.cluster.evidence import Role, Suffrage
 from raft_exporter.cluster.states import REASONS, Reason, State
 from raft_exporter.health.verdict.verdict import QUORUM_IS_LOST
-from raft_exporter.views.cluster_view import ClusterView, MemberView
+from raft_exporter.views.api_types import ClusterView, MemberView
 from raft_exporter.views.terminal import COLOURS
 from raft_exporter.views.terminal.labels import labels
 from raft_exporter.views.times import UNKNOWN, duration

@@ -11,7 +11,7 @@ from rich.text import Text
 from raft_exporter.health.checks.check import Severity
 from raft_exporter.health.texts.pod_command import BEFORE_COMMAND
 from raft_exporter.health.verdict.effect import EFFECT_LABELS, Effect
-from raft_exporter.views.cluster_view import HealthView
+from raft_exporter.views.api_types import HealthView
 from raft_exporter.views.colours import EFFECT_COLOURS
 from raft_exporter.views.problems import MEASURED, MUTED, SUSPECTED, ProblemText, problem_texts
 from raft_exporter.views.terminal.plain_text import plain

@@ -11,7 +11,7 @@ from rich.text import Text
 from raft_exporter.cluster.evidence import Role
 from raft_exporter.health.inputs.durations import briefly
 from raft_exporter.views.api_responses import Event
-from raft_exporter.views.cluster_view import ClusterView, QuorumView
+from raft_exporter.views.api_types import ClusterView, QuorumView
 from raft_exporter.views.terminal import COLOURS
 from raft_exporter.views.terminal.connectivity import connectivity_table, unreachable_list
 from raft_exporter.views.terminal.labels import labels

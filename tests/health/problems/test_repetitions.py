@@ -11,7 +11,7 @@ from raft_exporter.health.checks.node import DISK_FULL
 from raft_exporter.health.checks.quorum import QUORUM_LOST
 from raft_exporter.health.problems.folds import RELATED, repetitions
 from raft_exporter.health.problems.problem import Problem
-from raft_exporter.views.cluster_view import HealthView
+from raft_exporter.views.api_types import HealthView
 from raft_exporter.views.terminal.problems import problems
 from tests.web.fake_sidecar import offline_check
 
