@@ -147,7 +147,7 @@ def test_the_installed_sidecar_serves_metrics_and_the_status_page_and_is_healthy
     assert {name: requests.get(f"{url}/page/{name}", timeout=10).content for name in parts} == parts
     manual = set(re.findall(r'(?:href|src)="page/([^"#]+)', page.text)) - parts.keys()
     served = {name for name in manual if requests.get(f"{url}/page/{name}", timeout=10).ok}
-    assert served == manual == {"runbook.html", "security.html"}
+    assert served == manual == {"index.html", "runbook.html", "security.html"}
     assert "RaftQuorumLost" in requests.get(f"{url}/page/runbook.html", timeout=10).text
     assert run(program, "healthcheck", "--url", url, cwd=tmp_path) == f"{url}/-/healthy: ok\n"
 

@@ -1,4 +1,4 @@
-"""Serves the runbook of the alerts, and all other pages of the manual, as HTML.
+"""Serves the manual as HTML: the runbook of the alerts, all other chapters, and their index.
 
 So the links in notifications work without access to any other web site. The pages need no password.
 """
@@ -10,10 +10,10 @@ import posixpath
 import re
 import tarfile
 import time
-from collections.abc import Iterable, Iterator
-from functools import cache
+from collections.abc import Callable, Iterable, Iterator, Sequence
+from functools import cache, partial
 from itertools import pairwise
-from typing import Final
+from typing import Final, NamedTuple
 from urllib.parse import urlsplit
 
 from aiohttp import web
@@ -35,7 +35,9 @@ _PAGE: Final = """\
 <link rel="stylesheet" href="{folder}page.css">
 </head>
 <body class="manual">
-<header><nav aria-label="Links">{status_link}<a href="{folder}runbook.html">Runbook</a></nav></header>
+<header><nav aria-label="Links">
+<a href="{folder}index.html">Manual</a> <a href="{folder}runbook.html">Runbook</a>{links}
+</nav></header>
 <main class="text panel">
 {body}</main>
 </body>
@@ -54,12 +56,19 @@ The renderer escapes all HTML, so the page restores this one tag.
 _SERVED_AS: Final = {name: name.replace(".md", ".html") for name in manual_pages()} | {
     RUNBOOK_PAGE: "runbook.html"
 }
+_INDEX: Final = "index.html"
+_ORDER: Final = (
+    *("getting-started", "concepts", "incident", "installation", "kubernetes", "systems", "alerts"),
+    *("alerting", "availability", "operations", "recovery", "troubleshooting", "fleet", "dashboards"),
+    *("security", "configuration", "cli", "metrics", "api", "glossary"),
+)
+"""The chapters in the order of the index."""
 _STYLE: Final = ("page.css", "icon.svg")
 _ARCHIVE: Final = "manual.tar"
 _STALE_ICON: Final = "icon-unknown.svg"
-"""The icon of a status page that is not up to date. The page needs it after its password has changed."""
+"""The icon of a status page that is not up to date. It is needed after the password has changed."""
 RUNBOOK_PATHS: Final = frozenset(
-    f"/page/{name}" for name in (*_SERVED_AS.values(), *_STYLE, _STALE_ICON, _ARCHIVE)
+    f"/page/{name}" for name in ("", _INDEX, *_SERVED_AS.values(), *_STYLE, _STALE_ICON, _ARCHIVE)
 )
 """The paths of all files of the runbook. They come from the package, and contain nothing about a cluster."""
 
@@ -71,7 +80,7 @@ _SIGN_IN: Final = """\
 <p>The <a href="{folder}runbook.html">runbook</a> needs no password.</p>
 """
 _MEMBERS_ONLY: Final = """\
-<h1>Only the cluster's hosts can open this page</h1>
+<h1>Only the cluster's hosts can open the status page</h1>
 <p>This sidecar has a token for its server, but no password. So other hosts get only its metrics and the
 <a href="{folder}runbook.html">runbook</a>.</p>
 <h2>See the status now</h2>
@@ -89,9 +98,24 @@ kubectl port-forward POD {port}</code></pre>
 """
 
 
+class _Heading(NamedTuple):
+    tag: str
+    anchor: str
+    text: str
+
+    def link(self, page: str = "") -> str:
+        return f'<a href="{page}#{self.anchor}">{html.escape(self.text)}</a>'
+
+
 def runbook_routes() -> list[web.RouteDef]:
-    """Return the route of each page, and that of the archive with all of them."""
-    return [*map(_route, _SERVED_AS), web.get(f"/page/{_ARCHIVE}", _send_archive)]
+    """Return the routes of the index, of each chapter, and of the archive with all of them."""
+    index = cache(index_page)
+    return [
+        _route("", index),
+        _route(_INDEX, index),
+        *(_route(served_as, cache(partial(_chapter, name))) for name, served_as in _SERVED_AS.items()),
+        web.get(f"/page/{_ARCHIVE}", _send_archive),
+    ]
 
 
 def sign_in_page(request: web.Request) -> web.Response:
@@ -107,7 +131,7 @@ def members_only_page(request: web.Request, port: int) -> web.Response:
 def _refusal(request: web.Request, status: int, title: str, body: str, **values: int) -> web.Response:
     # The links are relative, because a proxy can serve the sidecar below a path.
     folder = "../" * (request.rel_url.raw_path.count("/") - 1) + "page/"
-    page = _PAGE.format(title=title, body=body.format(folder=folder, **values), status_link="", folder=folder)
+    page = _PAGE.format(title=title, body=body.format(folder=folder, **values), links="", folder=folder)
     return web.Response(
         status=status, text=page, content_type="text/html", headers={"Content-Security-Policy": POLICY}
     )
@@ -122,8 +146,9 @@ def manual_archive() -> bytes:
     """Return all pages with their style sheet, for another web server. They link only to each other."""
     static = static_files("raft_exporter.web")
     files = {name: static[f"/page/{name}"].content for name in _STYLE}
+    files[_INDEX] = index_page(is_served=False).encode()
     for name, served_as in _SERVED_AS.items():
-        files[served_as] = runbook_page(manual_text(name), is_served=False).encode()
+        files[served_as] = _chapter(name, is_served=False).encode()
     archive = io.BytesIO()
     with tarfile.open(fileobj=archive, mode="w") as tar:
         for name, content in files.items():
@@ -133,39 +158,81 @@ def manual_archive() -> bytes:
     return archive.getvalue()
 
 
-def _route(name: str) -> web.RouteDef:
+def _route(served_as: str, render: Callable[[], str]) -> web.RouteDef:
     """Return the route of one page. The first request renders it, so that the start is not delayed."""
-    render = cache(lambda: runbook_page(manual_text(name)))
 
-    async def runbook(_: web.Request) -> web.Response:
+    async def send(_: web.Request) -> web.Response:
         page = await asyncio.to_thread(render)
         return web.Response(text=page, content_type="text/html", headers={"Content-Security-Policy": POLICY})
 
-    return web.get(f"/page/{_SERVED_AS[name]}", runbook)
+    return web.get(f"/page/{served_as}", send)
+
+
+def _chapter(name: str, *, is_served: bool = True) -> str:
+    return runbook_page(manual_text(name), is_served=is_served)
+
+
+def index_page(*, is_served: bool = True) -> str:
+    """Return the index of the manual: each chapter, with a link to each of its sections."""
+    body = "<h1>Manual</h1>\n"
+    for name in (f"{each}.md" for each in _ORDER):
+        page = _SERVED_AS[name]
+        title, *headings = _anchor_headings(_parser().parse(manual_text(name)))
+        links = "".join(f"<li>{each.link(page)}</li>\n" for each in headings if each.tag == "h2")
+        body += (
+            f'<h2><a href="{page}">{html.escape(title.text)}</a></h2>\n<ul class="sections">\n{links}</ul>\n'
+        )
+    return _page("Manual", body, is_served=is_served)
 
 
 def runbook_page(markdown: str, *, is_served: bool = True) -> str:
-    """Return a page as HTML, without its pictures. Its headings have the same anchors as on GitHub.
+    """Return a chapter as HTML, without its pictures, and with a table of contents before its first section.
 
     Only a page that ``is_served`` by a sidecar links to the status page.
     """
-    parser = MarkdownIt("commonmark", {"html": False}).enable("table")
+    parser = _parser()
     tokens = parser.parse(_HTML.sub("", markdown))
-    headings = [
-        (heading, "".join(each.content for each in text.children or ()))
-        for heading, text in pairwise(tokens)
-        if heading.type == "heading_open"
-    ]
-    for heading, text in headings:
-        heading.attrSet("id", re.sub(r"[^\w\- ]", "", text.lower()).replace(" ", "-"))
+    headings = _anchor_headings(tokens)
     for token in tokens:
         _adapt(token)
         if token.children:
             token.children = [*_with_targets(each for each in token.children if each.type != "image")]
-    title = html.escape(headings[0][1]) if headings else "Runbook"
+    title = html.escape(headings[0].text) if headings else "Runbook"
     body = _ESCAPED_ANCHOR.sub(r'<a id="\1"></a>', parser.renderer.render(tokens, parser.options, {}))
-    status_link = '<a href="../">Status page</a>' if is_served else ""
-    return _PAGE.format(title=title, body=body, status_link=status_link, folder="")
+    introduction, first_section, rest = body.partition("<h2 ")
+    if not first_section:
+        return _page(title, body, is_served=is_served)
+    body = introduction + _contents(headings) + first_section + rest
+    return _page(title, body, ' <a href="#table-of-contents">Contents</a>', is_served=is_served)
+
+
+def _page(title: str, body: str, links: str = "", *, is_served: bool) -> str:
+    status_link = ' <a href="../">Status page</a>' if is_served else ""
+    return _PAGE.format(title=title, body=body, links=links + status_link, folder="")
+
+
+def _parser() -> MarkdownIt:
+    return MarkdownIt("commonmark", {"html": False}).enable("table")
+
+
+def _anchor_headings(tokens: Sequence[Token]) -> list[_Heading]:
+    """Give each heading the anchor that it has on GitHub, and return the headings."""
+    headings = []
+    for token, content in pairwise(tokens):
+        if token.type == "heading_open":
+            text = "".join(each.content for each in content.children or ())
+            anchor = re.sub(r"[^\w\- ]", "", text.lower()).replace(" ", "-")
+            token.attrSet("id", anchor)
+            headings.append(_Heading(token.tag, anchor, text))
+    return headings
+
+
+def _contents(headings: Iterable[_Heading]) -> str:
+    """Return the table of contents of a chapter, with its sections and subsections."""
+    items = "".join(
+        f'<li class="{each.tag}">{each.link()}</li>\n' for each in headings if each.tag in {"h2", "h3"}
+    )
+    return f'<nav id="table-of-contents" aria-label="Contents"><ul>\n{items}</ul></nav>\n'
 
 
 def _adapt(token: Token) -> None:

@@ -22,7 +22,7 @@ from raft_exporter.demo.playground import (
     offer,
 )
 from raft_exporter.health.checks.check import Severity
-from raft_exporter.views.cluster_view import CheckView, HealthView
+from raft_exporter.views.api_types import CheckView, HealthView
 from tests.demo.views import view
 from tests.e2e.browser import StatusPage, appearance_faults, browser, visit  # noqa: F401 - fixtures
 from tests.web.fake_sidecar import cluster, member, offline_check
@@ -212,6 +212,14 @@ def test_the_buttons_cause_the_possible_faults_of_the_chosen_node(playground, pa
     page.get_by_text("The faults, and a drill").click()
     press("Start a drill")
     assert sent == ["heal n2", "cut n1", "freeze n3", "heal all", "drill"]
+
+
+def test_a_double_click_sends_one_command(playground, page):
+    sent = []
+    page.get_by_role("button", name="Heal all nodes").dblclick()
+    page.get_by_role("button", name="Heal n2").click()
+    until("the last command", lambda: sent.extend(playground.commands()) or "heal n2" in sent)
+    assert sorted(sent) == ["heal all", "heal n2"]
 
 
 def test_the_page_is_not_connected_without_a_status_or_a_sidecar(playground, page):

@@ -237,7 +237,7 @@ def test_overrides_can_be_set_and_cleared_with_the_mouse(victim, other_sidecar, 
     expect(page.get_by_label("Your name")).to_have_value("ann")
     page.get_by_role("dialog").get_by_role("button", name="Clear").click()
     for shown in (page, other_page.page):
-        expect(shown.locator("#overrides")).to_have_text("No overrides.")
+        expect(shown.locator("#overrides")).to_have_text("None.")
         expect(row(shown, victim).locator(".state")).to_have_text("● online")
         expect(shown.locator("#events")).to_contain_text(f"ann cleared the override for {victim}")
 
@@ -249,14 +249,14 @@ def test_a_maintenance_ends_when_the_node_is_back(cluster, victim, page):
     page.get_by_label("Reason").fill("upgrade")
     page.get_by_label("Your name").fill("ann")
     page.get_by_label("Token").fill(TOKEN)
-    page.get_by_role("button", name="Set").click()
+    page.get_by_role("button", name="Start").click()
     expect(page.locator("#overrides")).to_contain_text(f"{victim}: ⊘ maintenance by ann")
     expect(page.locator("#checks")).to_contain_text(f"The next restart is reserved for {victim}.")
     expect(page.locator("#events")).to_contain_text(f"ann started a maintenance of {victim}")
     with killed(cluster, victim):
         expect(row(page, victim).locator(".state")).to_contain_text("offline")
     # The member must be up to date for 20 s first.
-    expect(page.locator("#overrides")).to_have_text("No overrides.", timeout=60_000)
+    expect(page.locator("#overrides")).to_have_text("None.", timeout=60_000)
     expect(page.locator("#checks")).not_to_contain_text("maintenance")
     expect(page.locator("#events")).to_contain_text(f"ended the maintenance of {victim}: online again")
 
@@ -300,7 +300,7 @@ def test_overrides_can_be_set_and_cleared_with_the_keyboard(victim, other_sideca
     keys.press("Enter")
     keys.type("done")
     keys.press("Enter")
-    expect(page.locator("#overrides")).to_have_text("No overrides.")
+    expect(page.locator("#overrides")).to_have_text("None.")
     expect(page.locator("#overrides-title")).to_be_focused()
     expect(page.locator("#events li").first).to_contain_text(f"eve cleared the override for {victim}: done")
 
@@ -362,7 +362,7 @@ def test_a_forced_state_is_logged_as_muted_and_not_counted_as_online(cluster, vi
         for label, text in (("Reason", "test"), ("Your name", "ann"), ("Token", TOKEN)):
             page.get_by_label(label).fill(text)
         page.get_by_role("button", name="Set").click()
-        expect(page.locator("#events")).to_contain_text("muted by an override after")
+        expect(page.locator("#events")).to_contain_text("muted after")
         assert [each.text for each in events(sidecar) if each.id > last and "solved" in each.text] == []
         expect(page.locator("#checks")).not_to_contain_text("Resolved")
         expect(page.locator("#voters")).to_have_text(
@@ -370,7 +370,7 @@ def test_a_forced_state_is_logged_as_muted_and_not_counted_as_online(cluster, vi
         )
         page.get_by_role("button", name=f"Clear the override for {victim}").click()
         page.get_by_role("dialog").get_by_role("button", name="Clear").click()
-        expect(page.locator("#overrides")).to_have_text("No overrides.")
+        expect(page.locator("#overrides")).to_have_text("None.")
 
 
 def test_the_page_is_stale_while_the_sidecar_is_frozen(cluster, sidecar, page):

@@ -21,7 +21,7 @@ def test_one_maintenance_is_reserved_within_seconds_and_blocks_the_other_members
     assert sidecars.reserved() == set()
     assert sidecars.run(4).reserved() == sidecars.released() == {"n2"}
     assert sidecars.advice("n3", "n3").reasons == (
-        "n2 has an override at another sidecar. Clear it there, or wait until it expires.",
+        "n2 has a mute at another sidecar. Clear it there, or wait until it expires.",
     )
 
 

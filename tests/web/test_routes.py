@@ -166,7 +166,7 @@ async def test_the_files_of_the_page_need_credentials_unless_they_belong_to_the_
     sidecar = guarded(GATES["users"])
     files = [(method, path) for method, path in sidecar.routes() if path.startswith("/page/")]
     with tarfile.open(fileobj=io.BytesIO(manual_archive())) as archive:
-        runbook = {f"/page/{name}" for name in (*archive.getnames(), "manual.tar", "icon-unknown.svg")}
+        runbook = {f"/page/{name}" for name in (*archive.getnames(), "", "manual.tar", "icon-unknown.svg")}
     async with sidecar.client() as session:
         for (method, path), shown in itertools.product(files, ("nothing", "a wrong password", "a password")):
             async with session.request(method, path, headers=headers(shown)) as response:

@@ -12,12 +12,32 @@ import pytest
 
 from raft_exporter.health.checks import CHECKS
 from raft_exporter.runtime.packaged_files import RUNBOOK_PAGE, manual_pages, manual_text
-from raft_exporter.web.runbook import manual_archive, runbook_page
+from raft_exporter.web.runbook import index_page, manual_archive, runbook_page
 
 
 def test_each_alert_has_its_anchor():
     anchors = set(re.findall(r'<h2 id="([\w-]+)">', runbook_page(manual_text(RUNBOOK_PAGE))))
     assert {check.alert.lower() for check in CHECKS} <= anchors
+
+
+def test_the_table_of_contents_stands_before_the_first_section_and_has_each_alert():
+    page = runbook_page(manual_text(RUNBOOK_PAGE))
+    contents = page.partition('id="table-of-contents"')[2].partition("<h2")[0]
+    assert {check.alert.lower() for check in CHECKS} <= set(re.findall(r'href="#([\w-]+)"', contents))
+    assert '<a href="#if-the-name-server-fails">If the name server fails</a>' in contents
+
+
+def test_the_index_has_each_chapter_in_the_order_of_the_readme():
+    table = (Path(__file__).parents[2] / "README.md").read_text().partition("\n## Documentation\n")[2]
+    chapters = re.findall(r"\(docs/([\w-]+\.md)\)", table)
+    listed = re.findall(r'<h2><a href="([\w-]+)\.html">', index_page().replace("runbook.html", "alerts.html"))
+    assert [f"{each}.md" for each in listed] == chapters
+    assert sorted(chapters) == manual_pages()
+
+
+@pytest.mark.parametrize("name", manual_pages())
+def test_no_sentence_announces_a_picture_that_is_left_out(name):
+    assert re.findall(r".*:\n+(?:<picture>|!\[)", manual_text(name)) == []
 
 
 def test_links_lead_to_served_pages_and_never_to_a_copy_of_the_repository():
@@ -72,7 +92,8 @@ def test_an_invisible_anchor_is_rendered_only_without_other_attributes():
 
 
 def test_html_in_the_text_stays_text():
-    assert "&lt;script&gt;" in runbook_page("# <script>alert(1)</script>")
+    page = runbook_page("# <script>alert(1)</script>\n\n## <script>")
+    assert ("&lt;script&gt;" in page, "<script" in page) == (True, False)
 
 
 @pytest.mark.slow

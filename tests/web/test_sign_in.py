@@ -71,6 +71,7 @@ def test_a_wrong_password_gets_a_readable_page_that_leads_to_the_runbook(path, b
         assert appearance_faults(page) == []
         page.locator("main").get_by_role("link", name="runbook").click()
         expect(page.locator("#raftquorumlost")).to_be_visible()
+        assert page.goto(f"{sidecar.url}/page/").status == 200
 
 
 def test_a_wrong_token_in_the_override_dialog_does_not_sign_the_user_out(browser):
@@ -98,7 +99,7 @@ def test_a_changed_password_is_named_and_the_browser_is_not_asked_again(browser)
         sidecar.access.take(
             Secret(TOKEN), WebSettings(users={"ann": bcrypt.hashpw(b"new", bcrypt.gensalt(4))})
         )
-        expect(page.locator("#stale")).to_contain_text("the password has changed. Reload this page")
+        expect(page.locator("#stale")).to_contain_text("the password has changed. Reload the status page")
         refused = sidecar.refused.total()
         expect(page.locator("#stale")).to_contain_text("is 10s old")
         assert (challenges, sidecar.refused.total()) == ([], refused)

@@ -33,7 +33,8 @@ export function drawControls(status) {
 function drawButton(button, label, command) {
   setText(button, label);
   button.disabled = !command;
-  button.onclick = () => send(command);
+  // The second click of a double click could hit the next command, such as a new fault after "Heal all nodes".
+  button.onclick = ({ detail: clicks }) => clicks > 1 || send(command);
 }
 
 function newChoice() {

@@ -241,7 +241,7 @@ class _Restart(RestartQuestion):
                 continue
             name, override = self.state.name_of(other), self.state.overrides.get(other)
             if override is None:
-                yield f"{name} has an override at another sidecar. Clear it there, or wait until it expires."
+                yield f"{name} has a mute at another sidecar. Clear it there, or wait until it expires."
             elif override.until_online:
                 yield f"{name} is in maintenance: {override.reason}."
                 yield "That maintenance ends by itself, about 20 s after its server is back."

@@ -1,9 +1,9 @@
-// The dialog that sets and clears an override.
+// The dialog that sets and ends a maintenance or an override.
 
 import { byId, create, setText, updateChildren } from "./dom.js";
 import { followRestartAdvice } from "./restart_advice.js";
 import { ask, isRefused, json } from "./sidecars.js";
-import { nameOf, overrideOf, wholeDuration } from "./words.js";
+import { changeWords, nameOf, overrideOf, wholeDuration } from "./words.js";
 
 const dialog = byId("change");
 const form = dialog.querySelector("form");
@@ -14,20 +14,20 @@ const TIMEOUT_MS = 10000;
 /** Not a state: "ignore" until the member was down and is online again. */
 const MAINTENANCE = "maintenance";
 const EXPLAINED = {
-  ignore: "ignore (show the detected state, no alerts)",
-  [MAINTENANCE]: "maintenance (no alerts until it is back)",
+  ignore: "ignore (only mute its alerts)",
+  [MAINTENANCE]: "maintenance (for a restart)",
 };
-const NOT_STORED = "Override changed, but not stored: a restart of this sidecar reverts it.";
+const NOT_STORED = "The change is not stored: a restart of this sidecar reverts it.";
 const NOT_SENT = "The sidecar does not answer. Nothing was changed.";
-const SIGNED_OUT = "The sidecar refuses access. Nothing was changed. Reload this page to sign in again.";
-const UNCONFIRMED = "The sidecar has not confirmed the change. It may still take effect, so check the list of overrides.";
+const SIGNED_OUT = "The sidecar refuses access. Nothing was changed. Reload the status page to sign in again.";
+const UNCONFIRMED = "The sidecar has not confirmed the change. It may still take effect, so check the list of maintenances and overrides.";
 const WRONG_TOKEN = "The token is wrong. Enter the content of the sidecar's web.token_file, such as /etc/raft-exporter/web.token.";
 
 /** The browser grants this to HTTPS, and to plain HTTP only on loopback, as through an SSH tunnel. */
 const maySendToken = window.isSecureContext;
 /**
  * The latest use of the dialog: the member `peer`, whether it `sets` or clears an override, and the AbortController
- * `closed`. `shown` identifies the member's override that the dialog shows.
+ * `closed`. `shown` identifies the member's override that the dialog shows, and `words` names the change.
  */
 let current = null;
 let members = [];
@@ -61,11 +61,7 @@ function open(peer, sets) {
   form.reset();
   [fields.author.value, fields.token.value] = [author, token];
   fields.reason.required = sets;
-  setText(byId("change-title"), sets ? `Override ${nameOf(peer)}` : `Clear the override for ${nameOf(peer)}`);
-  setText(byId("change-note"), sets
-    ? "All sidecars show this state until the override expires. Detection continues."
-    : "All sidecars show the detected state again.");
-  setText(byId("change-submit"), sets ? "Set" : "Clear");
+  drawWords();
   setText(byId("change-error"), "");
   byId("change-submit").disabled = false;
   byId("only-set").hidden = byId("restart").hidden = !sets;
@@ -75,6 +71,17 @@ function open(peer, sets) {
   if (sets) followRestartAdvice(peer, current.closed.signal);
   dialog.showModal();
   (!maySendToken ? byId("change-cancel") : sets ? fields.state : fields.reason).focus();
+}
+
+/** Name the change: a maintenance or an override, as the person has chosen it, or as the member has it. */
+function drawWords() {
+  const { peer, sets } = current;
+  const member = members.find(({ id }) => id === peer);
+  const isMaintenance = sets ? fields.state.value === MAINTENANCE : member && overrideOf(member)?.until_online;
+  current.words = changeWords(nameOf(peer), sets, isMaintenance);
+  setText(byId("change-title"), current.words.title);
+  setText(byId("change-note"), current.words.note);
+  setText(byId("change-submit"), current.words.button);
 }
 
 /** Show the override that the member has. Replacing it needs consent, which ends if another one takes its place. */
@@ -119,7 +126,7 @@ async function save(use) {
   if (use.closed.signal.aborted) return null;
   if (!view) throw new Error(isRefused() ? SIGNED_OUT : NOT_SENT);
   change.draw(view);
-  if (use.shown && use.shown !== shown) throw new Error(`${nameOf(use.peer)} has just got another override. Nothing was changed.`);
+  if (use.shown && use.shown !== shown) throw new Error(`Someone else has just muted ${nameOf(use.peer)}. Nothing was changed.`);
   const url = `api/v1/overrides/${encodeURIComponent(use.peer)}?${new URLSearchParams(query)}`;
   const headers = { Authorization: `Bearer ${token}`, ...(body && { "Content-Type": "application/json" }) };
   const { status, content } = await ask(url, TIMEOUT_MS, { method, headers, body });
@@ -132,14 +139,15 @@ async function save(use) {
 function warn(text) {
   setText(warning.firstElementChild, text);
   warning.hidden = !text;
-  setText(byId("announcement"), text || "Override changed.");
+  setText(byId("announcement"), text || "The change is saved.");
 }
 
 form.addEventListener("submit", async (event) => {
   event.preventDefault();
   if (!maySendToken) return;
-  // By the time of the answer, the dialog may be closed, or open for another member. The answer then goes to the page.
+  // By the time of the answer, the dialog may be closed, or open for another member. The answer then goes to a banner.
   const use = current;
+  const { what } = use.words;
   const isOpen = () => !use.closed.signal.aborted;
   byId("change-submit").disabled = true;
   setText(byId("change-error"), "");
@@ -148,7 +156,7 @@ form.addEventListener("submit", async (event) => {
     const answer = await save(use);
     if (!answer) return;
     localStorage.setItem("author", author);
-    const late = isOpen() ? "" : `The override of ${nameOf(use.peer)} was changed: it was sent before you closed the dialog.`;
+    const late = isOpen() ? "" : `The ${what} was changed: the request was sent before you closed the dialog.`;
     warn([late, !answer.stored && NOT_STORED].filter(Boolean).join(" "));
     if (isOpen()) {
       dialog.close();
@@ -159,11 +167,12 @@ form.addEventListener("submit", async (event) => {
     json("api/v1/cluster").then((view) => view && change.draw(view));
   } catch (error) {
     if (isOpen()) setText(byId("change-error"), error.message);
-    else warn(`Override of ${nameOf(use.peer)}: ${error.message}`);
+    else warn(`The ${what}: ${error.message}`);
   } finally {
     if (isOpen()) byId("change-submit").disabled = false;
   }
 });
+fields.state.addEventListener("change", drawWords);
 // This event comes a moment after the dialog has closed, so it can be open again.
 dialog.addEventListener("close", () => dialog.open || current.closed.abort());
 byId("change-cancel").addEventListener("click", () => dialog.close());

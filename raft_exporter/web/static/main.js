@@ -32,7 +32,7 @@ function draw(view) {
 }
 
 const showBroken = () =>
-  showConnection("Stale: this page failed to show the latest data. Reload it, or run raft-exporter status.", "Not up to date");
+  showConnection("Stale: the status page failed to show the latest data. Reload it, or run raft-exporter status.", "Not up to date");
 
 function drawSections(view) {
   setNames(view.members);

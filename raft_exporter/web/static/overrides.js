@@ -1,7 +1,7 @@
-// The list of overrides.
+// The list of maintenances and overrides.
 
 import { byId, create, setAttribute, setText, updateChildren } from "./dom.js";
-import { glyph, overrideOf, wholeDuration } from "./words.js";
+import { changeWords, glyph, overrideOf, wholeDuration } from "./words.js";
 
 /** Show whether overrides can be changed from this page. */
 export function setUpOverrides(hello) {
@@ -18,15 +18,17 @@ export function drawOverrides(view, change) {
     const { state, author, reason, expires_in_seconds: seconds, until_online: isMaintenance } = overrideOf(member);
     setText(item.firstElementChild,
       `${member.name}: ${glyph(state)} ${isMaintenance ? "maintenance" : state} by ${author}, expires in ${wholeDuration(seconds)}: ${reason}`);
-    item.lastElementChild.ariaLabel = `Clear the override for ${member.name}`;
+    const { title, button } = changeWords(member.name, false, isMaintenance);
+    setText(item.lastElementChild, button);
+    item.lastElementChild.ariaLabel = title;
     item.lastElementChild.onclick = () => change.clear(member.id);
   });
 }
 
 function newItem(member) {
-  const item = create("li", "", member ? "" : "No overrides.");
+  const item = create("li", "", member ? "" : "None.");
   if (!member) return item;
-  const button = create("button", "", "Clear");
+  const button = create("button");
   button.type = "button";
   item.append(create("span"), button);
   return item;

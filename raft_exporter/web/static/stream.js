@@ -9,7 +9,7 @@ const CONNECT_MS = 1000;
 const POLL_MS = 10000;
 const SILENT = "does not answer";
 const UNREACHABLE = "is unreachable";
-const REFUSES = "refuses access, for example because the password has changed. Reload this page to sign in again";
+const REFUSES = "refuses access, for example because the password has changed. Reload the status page to sign in again";
 
 /**
  * Call `on[kind](content)` for each message. Twice a second, call `on.state(live, age, problem)`: whether the page is

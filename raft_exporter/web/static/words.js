@@ -17,6 +17,17 @@ export const drawnState = (member, state = member.state) =>
 /** Return the override of a member, even if only another sidecar has it. Null if it has none. */
 export const overrideOf = (member) => member.override ?? member.muted_by;
 
+/** Return the texts for a change that `sets` or ends a member's maintenance or override. */
+export function changeWords(name, sets, isMaintenance) {
+  const what = `${isMaintenance ? "maintenance" : "override"} of ${name}`;
+  if (isMaintenance && sets) {
+    return { what, title: `Start a maintenance of ${name}`, button: "Start", note: `It ends when ${name} has restarted and caught up, or when it expires.` };
+  }
+  if (isMaintenance) return { what, title: `End the maintenance of ${name}`, button: "End", note: `The alerts about ${name} are no longer muted.` };
+  if (sets) return { what, title: `Override ${name}`, button: "Set", note: "All sidecars show this state until the override expires. Detection continues." };
+  return { what, title: `Clear the override for ${name}`, button: "Clear", note: "All sidecars show the detected state again." };
+}
+
 /** Return what mutes a problem of the member `peer`, or one of the whole cluster. */
 export function mutedBy(peer, members) {
   const overridden = members.filter(overrideOf);
