@@ -140,8 +140,8 @@ def test_every_example_configuration_is_valid() -> None:
 
 JOBS = [
     pytest.param(text, id=f"{page}-{number}")
-    for page in ("security.md", "fleet.md")
-    for number, text in enumerate(blocks((ROOT / "docs" / page).read_text(), "yaml"))
+    for page in ("deploy/pki/README.md", "docs/fleet.md")
+    for number, text in enumerate(blocks((ROOT / page).read_text(), "yaml"))
     if "scrape_configs" in text and "consul_sd_configs" not in text  # promtool is built without Consul
 ]
 
@@ -161,7 +161,7 @@ def test_prometheus_accepts_the_scrape_job(text: str, tmp_path: Path) -> None:
 
 
 def test_each_job_for_a_new_user_is_that_of_the_guide() -> None:
-    texts = [text for page in DOCS for text in blocks(page.read_text(), "yaml") if "scrape_configs" in text]
+    texts = [text for page in MANUAL for text in blocks(page.read_text(), "yaml") if "scrape_configs" in text]
     texts.append((ROOT / "deploy/examples/prometheus.yml").read_text())
     jobs = [job for text in texts for job in yaml.safe_load(text)["scrape_configs"]]
     assert {(job["scrape_interval"], *job["params"]["series"]) for job in jobs} == {("15s", "small")}

@@ -1,4 +1,4 @@
-# An example rule for raft-backup, which runs at least once a day. See "Back up the cluster" in docs/operations.md.
+# An example rule for raft-backup, which runs at least once a day. See README.md in /opt/raft-exporter/backup.
 groups:
 - name: backup
   rules:

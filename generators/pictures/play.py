@@ -58,7 +58,6 @@ def play(site: Site, keep: Keep, look: Callable[[str, str], None]) -> Moments:
     keep("incident-page-outage", message(_page(site, "RaftQuorumLost")))
     time.sleep(_SETTLES)
     look("page-outage", status_page)
-    keep("incident-recovery-plan", typed(n1, "raft-exporter recovery-plan", exit_code=None))
 
     start = time.time()
     n3.run("systemctl start vault")
@@ -72,8 +71,6 @@ def play(site: Site, keep: Keep, look: Callable[[str, str], None]) -> Moments:
     require("all alerts resolve", lambda: _all_resolved(site, kill), seconds=_TIMEOUT)
     keep("incident-resolved", "\n".join(message(each) for each in _since(site, start)))
     time.sleep(_SETTLES)
-    typed(n3, "raft-exporter bundle --to incident.tar.gz")
-    keep("report", site.with_usual_paths(typed(n3, "raft-exporter report incident.tar.gz")))
     return Moments(kill, power_cut, start, power_on, time.time())
 
 

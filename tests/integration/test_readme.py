@@ -41,7 +41,11 @@ def steps(block):
 
 
 STEPS = [step for block in CONSOLE for step in steps(block)]
-INSTALL = [("python3 -m venv venv && . venv/bin/activate", []), ("pip install .", [])]
+INSTALL = [
+    ("sudo apt update && sudo apt install make pipx", []),
+    ("pipx run uv venv --seed --python 3.15 venv && . venv/bin/activate", []),
+    ("pip install .", []),
+]
 """``tests/test_wheel.py`` installs the package."""
 MAKE = [step for step in STEPS if step[0].startswith("make ")]
 SAMPLES = [step for step in MAKE if step[1]]

@@ -17,7 +17,7 @@ pytestmark = pytest.mark.lab  # they need promtool
 
 ROOT = Path(__file__).parents[2]
 PAGE = (ROOT / "docs" / "availability.md").read_text()
-(RULES,) = re.findall(r"(?ms)^```yaml\n(.*?)^```$", PAGE)
+RULES = (ROOT / "deploy" / "examples" / "objective.yml").read_text()
 AVAILABILITY, UNKNOWN, BUDGET = re.findall(r"(?m)^1 - .*", PAGE)
 (TOLERANCE,) = (query for meaning, query in QUERIES.items() if meaning.startswith("No further voter"))
 COUNTER = "raft_cluster_writes_blocked_seconds_total"

@@ -133,14 +133,6 @@ def test_every_query_can_be_parsed(query):
     promql_parser.parse(query)
 
 
-def test_each_key_metric_of_hashicorp_has_an_existing_alert_or_the_advice_to_keep_ones_own():
-    table = sections(ALERTING)["HashiCorp's key metrics"]
-    assert set(re.findall(r"\bRaft[A-Z]\w+", table)) <= ALERTS.keys()
-    _, *rows = re.findall(r"^\| .+ \| .+ \| (.+) \| .+ \|$", table, re.MULTILINE)
-    assert rows
-    assert [each for each in rows if not re.search(r"Raft[A-Z]|Keep your alert", each)] == []
-
-
 def test_every_metric_and_every_recorded_series_that_is_named_exists():
     scraped = {metric.name for metric in METRICS}
     scraped |= {f"{metric.name}_bucket" for metric in METRICS if metric.kind is MetricType.HISTOGRAM}

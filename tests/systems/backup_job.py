@@ -1,13 +1,13 @@
 """The manual's commands for the backup job, adapted to a cluster as the manual describes."""
 
-from tests.systems.recipes import recipe
+from tests.systems.recipes import BACKUP, recipe
 
 SERVICE = "raft-backup@prod.service"
 
 
 def _commands(words):
     """Return the manual's only block of commands with these words."""
-    (found,) = (each for each in recipe("Back up the cluster") if words in each)
+    (found,) = (each for each in recipe("Back up the cluster", BACKUP) if words in each)
     return found
 
 

@@ -6,7 +6,7 @@ from pathlib import Path
 ROOT = Path(__file__).parents[2]
 PAGE = (ROOT / "docs" / "getting-started.md").read_text()
 BY_HAND = (
-    (ROOT / "docs" / "installation.md").read_text().partition("\n## Set up by hand")[2].partition("\n## ")[0]
+    (ROOT / "deploy/examples/README.md").read_text().partition("\n## Set up by hand")[2].partition("\n## ")[0]
 )
 
 

@@ -1,9 +1,12 @@
-"""The recipes in Operations and Installation, which the tests run as they stand there."""
+"""The recipes in the manual and in deploy/, which the tests run as they stand there."""
 
 import re
 import textwrap
 
 from tests.systems.manual import ROOT, blocks
+
+BACKUP, EXAMPLES = "../deploy/backup/README", "../deploy/examples/README"
+WRITE_PROBE_BY_HAND = "Turn on the write probe by hand", EXAMPLES
 
 
 def recipe(heading, page="operations"):

@@ -22,7 +22,7 @@ PROFILES = [profile_of(name, auto_unseal=seal) for name in SYSTEMS for seal in (
 ADVICE = "\n".join([*STEPS, *(str(words) for profile in PROFILES for words in astuple(profile))])
 MANUAL = "\n".join(
     file.read_text()
-    for pattern in ("README.md", "docs/*.md", "deploy/examples/*/*.*")
+    for pattern in ("README.md", "docs/*.md", "deploy/backup/*.md", "deploy/examples/**/*.*")
     for file in ROOT.glob(pattern)
 )
 

@@ -14,7 +14,7 @@ from lab.programs import find
 from lab.waiting import require
 from lab.walkthrough import clusters_on
 from tests.systems.backup_job import SERVICE, steps_of_backup
-from tests.systems.recipes import recipe
+from tests.systems.recipes import BACKUP, recipe
 from tests.systems.setup_hosts import tokens, with_command
 
 FOLDER = Path(__file__).parents[2] / "deploy" / "backup"
@@ -84,7 +84,7 @@ def test_the_job_is_removed_with_its_token_and_the_snapshots_stay(system, namesp
     with booted(1, tmp_path, system) as (host,), clusters_on([host], tmp_path, system) as (cluster,):
         (server,), before = cluster.servers, tokens(cluster.servers[0])
         follow_the_manual(host, cluster, system)
-        host.run("".join(recipe("Remove the backup job")).replace("vault ", f"{server.program} "))
+        host.run("".join(recipe("Remove the backup job", BACKUP)).replace("vault ", f"{server.program} "))
         assert (tokens(server), "raft-backup" in host.run(f"{server.program} policy list")) == (before, False)
         assert SERVICE not in host.run("systemctl list-timers")
         assert host.run("find /etc /usr/local/bin /var/lib/prometheus -name '*raft-backup?*'") == ""

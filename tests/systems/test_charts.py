@@ -20,7 +20,7 @@ from tests.cli.pod_setup.pods import RAFT, Setup, with_tls
 from tests.deploy.example_container import CONTAINER
 from tests.deploy.restricted import violations
 
-MANUAL = (EXAMPLES.parents[1] / "docs/kubernetes.md").read_text()
+MANUAL = (EXAMPLES / "README.md").read_text().partition("\n## rqlite in Kubernetes")[2]
 (RQLITE_CONFIG,) = re.findall(r"```yaml\n(.*?)```", MANUAL, re.DOTALL)
 RELEASES = [
     *(
@@ -87,7 +87,7 @@ def test_a_missing_secret_does_not_keep_rqlite_from_starting():
 
 
 def test_the_documented_configuration_for_rqlite_uses_the_files_of_the_secret():
-    api = config.parse(RQLITE_CONFIG, "kubernetes.md").node.api
+    api = config.parse(RQLITE_CONFIG, "README.md").node.api
     (sidecar,) = pod_of(for_rqlite("sidecar-tls"))["containers"]
     folder = sidecar["volumeMounts"][0]["mountPath"]
     files = {f"{folder}/{name}" for name in re.findall(r"--from-file=(\S+)", MANUAL)}

@@ -27,7 +27,7 @@ from lab.walkthrough import (
 )
 from tests.systems.backup_job import SERVICE, steps_of_backup
 from tests.systems.manual import ROOT
-from tests.systems.recipes import recipe
+from tests.systems.recipes import BACKUP, WRITE_PROBE_BY_HAND, recipe
 from tests.systems.setup_hosts import api_of, copy_of, tokens
 
 pytestmark = [pytest.mark.part("year"), pytest.mark.usefixtures("namespaces")]
@@ -86,7 +86,10 @@ class Site:
         assert all(api_of(host)["write_probe"] for host in self.hosts)
         self.until_well()
 
-        (turn_off,), by_hand = recipe("Turn off the write probe"), self.of_system(recipe("By hand"))
+        (turn_off,), by_hand = (
+            recipe("Turn off the write probe"),
+            self.of_system(recipe(*WRITE_PROBE_BY_HAND)),
+        )
         for host in self.hosts:
             host.run(turn_off)
             assert "write_probe" not in api_of(host)
@@ -167,7 +170,7 @@ class Site:
 
     def uninstall(self):
         remove, _, read_token, *revocations, purge = recipe("Uninstall")
-        stop_timer, _, delete_job = recipe("Remove the backup job")
+        stop_timer, _, delete_job = recipe("Remove the backup job", BACKUP)
         (silence,) = re.findall(r"\$ (amtool silence .*removed.*)", (ROOT / "docs/alerting.md").read_text())
         silence = silence.replace("orders", "prod")
         self.prometheus.run(f"{silence} --alertmanager.url=http://127.0.0.1:9093")

@@ -1,4 +1,4 @@
-"""The commands of "Set up by hand" in docs/installation.md deliver a test alert from a secured server."""
+"""The commands of "Set up by hand" in deploy/examples deliver a test alert from a secured server."""
 
 import os
 import re

@@ -32,6 +32,7 @@ from tests.systems.setup_hosts import CURL, FOLDER, YES, copy_of, refusal
 pytestmark = [pytest.mark.part("other"), pytest.mark.usefixtures("namespaces")]
 
 SECURITY = (ROOT / "docs" / "security.md").read_text()
+PKI = (ROOT / "deploy" / "pki" / "README.md").read_text()
 JOIN = "raft-exporter setup --join -"
 UNLIMITED = "can sign for any website"
 NOTIFIED_WITHIN = 120.0
@@ -206,7 +207,7 @@ def test_no_plain_sidecar_joins_unnoticed(tmp_path):
             ("raft-exporter@nomad.yml", "reports:"),
             ("nomad/web-tls.yml", "client_auth_type"),
         ):
-            (block,) = (each for each in re.findall(r"(?ms)^```yaml\n(.*?)^```", SECURITY) if words in each)
+            (block,) = (each for each in re.findall(r"(?ms)^```yaml\n(.*?)^```", PKI) if words in each)
             for machine in machines:
                 path = machine.root / FOLDER[1:] / name
                 settings = yaml.safe_load(path.read_text())

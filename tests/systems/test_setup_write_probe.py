@@ -14,7 +14,7 @@ from lab.walkthrough import INSTALL, JOIN_FILE, clusters_on
 from raft_exporter.cli.host_setup.connection import ServerConnection
 from raft_exporter.cli.host_setup.systems import SERVER_SYSTEMS
 from raft_exporter.runtime.secret import Secret
-from tests.systems.recipes import recipe
+from tests.systems.recipes import WRITE_PROBE_BY_HAND, recipe
 from tests.systems.setup_hosts import (
     CONFIG,
     FOLDER,
@@ -210,7 +210,7 @@ def test_a_ready_token_works_after_the_permission_is_added_by_hand(system, tmp_p
         assert f"needs the permission {SERVER_SYSTEMS[system].write_request.permission}" in refusal(
             host, ready
         )
-        commands = dict(zip(("vault", "consul", "nomad"), recipe("By hand"), strict=True))
+        commands = dict(zip(("vault", "consul", "nomad"), recipe(*WRITE_PROBE_BY_HAND), strict=True))
         commands["openbao"] = commands["vault"].replace("/vault", "/openbao").replace("vault ", "bao ")
         host.run(commands[system])
         result = host.sh(ready)

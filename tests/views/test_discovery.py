@@ -144,7 +144,9 @@ async def test_a_sidecar_on_another_port_returns_the_host_of_a_request_over_tcp(
 
 @pytest.mark.lab
 @pytest.mark.parametrize(
-    "name", ["docs/security.md", "deploy/examples/prometheus.yml"], ids=["with TLS and a password", "without"]
+    "name",
+    ["deploy/pki/README.md", "deploy/examples/prometheus.yml"],
+    ids=["with TLS and a password", "without"],
 )
 def test_prometheus_accepts_the_documented_job(name, tmp_path):
     promtool = find("promtool")

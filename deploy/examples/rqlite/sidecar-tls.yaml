@@ -1,4 +1,4 @@
-# A second patch after sidecar.yaml, if rqlite has TLS or users. It needs the Secret raft-exporter: see docs/kubernetes.md.
+# A second patch after sidecar.yaml, if rqlite has TLS or users. It needs the Secret raft-exporter: see ../README.md.
 spec:
   template:
     spec:

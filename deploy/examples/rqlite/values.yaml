@@ -1,2 +1,2 @@
-# Values for the official Helm chart rqlite/rqlite. The chart can't add containers: sidecar.yaml does. See docs/kubernetes.md.
+# Values for the official Helm chart rqlite/rqlite. The chart can't add containers: sidecar.yaml does. See ../README.md.
 podLabels: {raft-cluster: rqlite}
