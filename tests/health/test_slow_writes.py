@@ -45,7 +45,7 @@ def test_slow_writes_open_one_ticket_with_the_present_and_the_usual_latency():
     assert alerts(sidecars.run(TICKET_WAIT)) == {TICKET}
     assert ticket(sidecars).title == "Writes are slow."
     assert ticket(sidecars).text == "A write takes 3 s, usually 1 ms. Writes still work."
-    assert ticket(sidecars).step.startswith("Run raft-exporter doctor on the leader")
+    assert ticket(sidecars).step.startswith("Run sudo raft-exporter doctor on the leader")
     with_writes_of(0, sidecars).run(40)
     assert ticket(sidecars).text.startswith("A write took 3 s, usually 1 ms. Writes are quick at the moment.")
 

@@ -12,9 +12,9 @@ from typing import Final
 from msgspec.structs import replace
 
 from raft_exporter.cluster.names import listed
-from raft_exporter.views.cluster_view import CheckView, HealthView
+from raft_exporter.views.api_types import CheckView, HealthView
 
-_DOCTOR: Final = r"raft-exporter doctor(?: --system [^\s.]+)?"
+_DOCTOR: Final = r"(?:sudo )?raft-exporter doctor(?: --system [^\s.]+)?"
 
 
 def without_self_references(health: HealthView, own: Set[str], others: Set[str]) -> HealthView:

@@ -141,6 +141,8 @@ class Writer:
     def _with_commands(self, step: str, problem: Problem) -> str:
         """Return a step whose commands fit this sidecar's pod and instance."""
         state, sidecar, leader = self.inputs.state, self.inputs.sidecar, self.second.moment.leader or ""
+        if not sidecar.namespace:  # on a host, the sidecar's socket and the server log need root
+            step = step.replace("raft-exporter doctor", "sudo raft-exporter doctor")
         step = with_pod_command(step, problem, state, sidecar, leader if leader in state.members else "")
         return for_system(step, sidecar.instance)
 

@@ -7,7 +7,7 @@ import pytest
 
 from raft_exporter.cli.diagnosis.own_steps import reworded
 
-DOCTOR = "raft-exporter doctor"
+DOCTOR = "sudo raft-exporter doctor"
 NOTIFICATIONS = Path(__file__).parents[2] / "health/texts/notifications.txt"
 
 
@@ -22,6 +22,7 @@ NOTIFICATIONS = Path(__file__).parents[2] / "health/texts/notifications.txt"
         (f"Run {DOCTOR} on n2 (a) and n1 (b).", f"Read the output below, and run {DOCTOR} on n2."),
         (f"Renew it. {DOCTOR} names the file.", "Renew it. The output below names the file."),
         (f"Start n2. Then run {DOCTOR} there.", None),
+        ("Run raft-exporter doctor on n1.", "Read the output below."),
         (f"Run {DOCTOR} on n10.", None),
         (f"Run {DOCTOR} on n1.eu.", None),
         (f"Run {DOCTOR} on each voter.", None),

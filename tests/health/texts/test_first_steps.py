@@ -149,7 +149,7 @@ def test_a_stalled_single_server_gets_the_step_for_a_stalled_server(hangs):
     assert re.match(r"No writes are possible. n1 is (stalled|hung).", alert.title)
     assert alert.text == "It is the only voter."
     assert alert.step.startswith(
-        "Run raft-exporter doctor on n1 (10.0.0.1), and look for a hung or full disk"
+        "Run sudo raft-exporter doctor on n1 (10.0.0.1), and look for a hung or full disk"
     )
     assert not re.search("Start|network|snapshot|others", alert.step)
 

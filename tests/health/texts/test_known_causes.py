@@ -90,7 +90,7 @@ def test_a_page_does_not_doubt_an_outage_that_the_probes_measure_while_the_leade
         sidecars.status[node], story.table.inputs.up["node"] = None, False
     page = sidecars.run(45)["n1"].series["leader_unresponsive", ""].problem
     assert page.title == "Writes are blocked. The write probes fail, and no server names the leader."
-    assert page.step.startswith("Run raft-exporter doctor on the leader and on a follower")
+    assert page.step.startswith("Run sudo raft-exporter doctor on the leader and on a follower")
 
 
 def test_the_views_show_the_leader_that_the_page_names():

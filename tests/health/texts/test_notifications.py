@@ -150,6 +150,13 @@ def test_a_page_without_a_known_cause_names_the_step_that_shows_the_log():
             assert re.search(r"raft-exporter doctor on (n\d|each voter)", step), step
 
 
+@pytest.mark.parametrize(("namespace", "has_sudo"), [("", True), ("prod", False)])
+def test_doctor_gets_sudo_on_a_host_and_not_in_a_pod(namespace, has_sudo):
+    writer = writer_of(SidecarStatus(profile=KEYS, namespace=namespace))
+    steps = " ".join(worded(writer, *each).step for each in all_causes())
+    assert set(map(bool, re.findall("(sudo )?raft-exporter doctor", steps))) == {has_sudo}
+
+
 def test_each_command_in_the_steps_of_an_instance_selects_its_system():
     writer = writer_of(SidecarStatus(profile=PROFILES["nomad"], instance="nomad"))
     steps = [worded(writer, *each).step for each in all_causes()]
