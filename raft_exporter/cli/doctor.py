@@ -14,6 +14,7 @@ from raft_exporter.cli.diagnosis import pod
 from raft_exporter.cli.diagnosis.context import from_files, from_sidecar, is_local
 from raft_exporter.cli.diagnosis.evidence import Diagnosis
 from raft_exporter.cli.diagnosis.log_file import LogFile
+from raft_exporter.cli.diagnosis.rights import is_locked_out, sudo_note, why_no_answer
 from raft_exporter.cli.diagnosis.screen import Section, room_beside, show_sections
 from raft_exporter.cli.diagnosis.service import (
     HostService,
@@ -50,7 +51,7 @@ _UNUSED: Final = {NOT_USED, "not available"}
 """The texts that mark a line of ``doctor`` as being about an optional feature."""
 
 
-@click.command(epilog="Example: raft-exporter doctor")
+@click.command(epilog="Example: sudo raft-exporter doctor")
 @click.option(
     "--all", "show_all", is_flag=True, help="Show all checks and more of the log, even beyond one screen."
 )
@@ -65,7 +66,8 @@ def doctor(
 ) -> None:
     """Show what is wrong, what has changed, and what the server log says.
 
-    Up to three facts about this host stand below the problem, such as an exit or an error in the log.
+    Below the problem stand up to two of the server's own errors, and up to three facts about this host, such
+    as an exit or a changed file. On a host, the command needs root.
 
     Also checks the sidecar's sources, token, network, clocks and database. The exit code is 1 if such a check
     fails, or the sidecar does not answer. In a terminal, the output fits on one screen. A pipe gets all
@@ -80,9 +82,13 @@ def doctor(
     try:
         client = sidecars.one()
         checkup = client.checkup()
-    except ClientError:
-        show_sections(*_without_sidecar(sidecars, unit, log_file, no_log=no_log, is_brief=is_brief))
-        raise
+    except ClientError as error:
+        # Without the socket, the request has gone to the TCP port. That error says nothing about the sidecar.
+        why = "" if is_locked_out(sidecars.url) else why_no_answer(error)
+        show_sections(*_without_sidecar(sidecars, unit, log_file, why, no_log=no_log, is_brief=is_brief))
+        if why:
+            raise
+        sys.exit(1)
     server = checkup.server or checkup.troubled
     is_here = server is not None and is_local(client, server)
     context = from_sidecar(client, checkup.load, is_beside_server=is_here)
@@ -109,6 +115,7 @@ def doctor(
     if context.has_lost_data:
         verdict, details = [Paragraph(for_system(_AFTER_LOSS, client.system))], []
     first = diagnosis.answer(client.system, is_brief=is_brief) if has_problem else verdict
+    first = [*sudo_note(client.system, for_log=has_problem and not no_log and diagnosis.lacks_log), *first]
     after: list[Section] = [verdict] * has_problem
     after += [*details, [*other_systems(sidecars, client, "doctor")]]
     changes = diagnosis.changes(room_beside(first, *after, has_problem=has_problem) if is_brief else None)
@@ -129,19 +136,33 @@ def _read(file: BinaryIO, services: Sequence[HostService], began: float) -> LogF
 
 
 def _without_sidecar(
-    sidecars: SidecarChoice, unit: str | None, log_file: BinaryIO | None, *, no_log: bool, is_brief: bool
+    sidecars: SidecarChoice,
+    unit: str | None,
+    log_file: BinaryIO | None,
+    why: str,
+    *,
+    no_log: bool,
+    is_brief: bool,
 ) -> Iterator[Section]:
-    """Yield the sections about each server on this host, for the case that the sidecar does not answer."""
+    """Yield the sections about each server on this host, if the sidecar can't be asked.
+
+    ``why`` is the reason. It is empty if this user lacks the rights, and then only a ``log_file`` is read.
+    """
     services = []
-    if sidecars.url is None or is_on_host(sidecars.url):
+    if why and (sidecars.url is None or is_on_host(sidecars.url)):
         services = [find_service("", unit)] if unit else known_services(sidecars.system)
     shown = services or [named_service(profile_of(sidecars.system).command, unit)] * bool(log_file)
-    diagnoses = [Diagnosis(from_files(sidecars.system or each.program), is_troubled=True) for each in shown]
+    diagnoses = [
+        Diagnosis(from_files(sidecars.system or each.program, why), is_troubled=True) for each in shown
+    ]
     log = _read(log_file, shown, max(each.times.began for each in diagnoses)) if log_file else None
     for service, diagnosis in zip(shown, diagnoses, strict=True):
         diagnosis.log = log.log_of(service, diagnosis.times) if log else None
         if services:
             diagnosis.read_host(service, with_journal=not no_log)
+    lacks_log = not no_log and any(each.lacks_log for each in diagnoses)
+    yield sudo_note(sidecars.system, for_sidecar=not why, for_log=lacks_log)
+    for service, diagnosis in zip(shown, diagnoses, strict=True):
         yield [f"This is about {service.program}."] * (len(services) > 1)
         yield (answer := diagnosis.answer("", is_brief=is_brief))
         room = partial(room_beside, answer, has_problem=True, servers=len(shown))
@@ -157,7 +178,9 @@ def _log_elsewhere(server: TroubledServer, client: SidecarClient, *, is_here: bo
     """
     if not is_here:
         return [
-            for_system(f"To see the server log, run raft-exporter doctor on {server.host}.", client.system)
+            for_system(
+                f"To see the server log, run sudo raft-exporter doctor on {server.host}.", client.system
+            )
         ]
     namespace = pod_namespace()
     return pod.log_command(server.host, namespace) if namespace else []
@@ -169,7 +192,8 @@ def _verdict(checks: Sequence[Check], network: str, most: int, *, has_problem: b
     style = "" if has_problem else "bold"
     warning = [Styled(network, "yellow")] if network else []
     if failed := [each for each in checks if each.ok is False]:
-        rest = [f"Further checks that fail: {len(failed) - most}."] if len(failed) > most else []
+        names = ", ".join(dict.fromkeys(each.name for each in failed[most:]))
+        rest = [f"These checks fail too: {names}."] if names else []
         return [Styled("Fix this:", style), checks_table(failed[:most]), *rest, *warning]
     text = "The sidecar itself works." if has_problem else "The sidecar works. No check fails."
     return [Styled(text, style), *warning]

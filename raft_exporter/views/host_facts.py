@@ -17,7 +17,7 @@ JUST_BEFORE: Final = 300.0
 """What began more than this many seconds before a problem does not count as its cause."""
 _JUST_AFTER: Final = 10.0
 """A change still counts as before a problem if it is this many seconds later, as both times are inexact."""
-_NOTICED_WITHIN: Final = 60.0
+NOTICED_WITHIN: Final = 60.0
 """Seconds in which a fault becomes a problem. An error that ended earlier belongs to another problem."""
 _MOST: Final = 3
 
@@ -75,7 +75,7 @@ def strongest(facts: Iterable[Fact], began: float, ended: float) -> list[Fact]:
     """Return at most three facts for a problem that lasted between two Unix times. Repetitions are joined."""
     during = [each for each in facts if began - JUST_BEFORE <= each.first <= ended + _JUST_AFTER]
     failures = FactKind.EXIT, FactKind.ERROR
-    during = [each for each in during if each.kind not in failures or each.last >= began - _NOTICED_WITHIN]
+    during = [each for each in during if each.kind not in failures or each.last >= began - NOTICED_WITHIN]
     # A change during the problem is usually its repair. It counts only if the server has failed again.
     failed = max([began + _JUST_AFTER, *(each.last for each in during if each.kind is FactKind.EXIT)])
     joined: dict[str, Fact] = {}

@@ -20,16 +20,17 @@ import requests
 from msgspec.structs import replace
 
 from raft_exporter.cli import bundle_file
-from raft_exporter.cli.diagnosis import host, host_state, log_file, programs, restarts, service
+from raft_exporter.cli.diagnosis import host, host_state, log_file, programs, restarts, rights, service
 from raft_exporter.cli.diagnosis.log_lines import ProblemTimes
+from raft_exporter.cluster.states import State
+from raft_exporter.runtime import unix_socket
 from raft_exporter.storage.events import EntryKind
 from raft_exporter.views.api_responses import Check, Event, Events
-from raft_exporter.views.cluster_view import HealthView
-from raft_exporter.views.failed_writes import FailedWrites
+from raft_exporter.views.api_types import FailedWrites, HealthView
 from raft_exporter.views.host_facts import HostFacts
 from tests.cli import commands
 from tests.cli.commands import API, answer, run
-from tests.cli.diagnosis.logs import RECOVERY, SEALED
+from tests.cli.diagnosis.logs import RECOVERY, SEALED, excerpt, real_log
 from tests.cluster.story import examples
 from tests.web.fake_sidecar import cluster, member, offline_check
 
@@ -92,6 +93,7 @@ def doctor(requests_mock, tmp_path, monkeypatch):
     """Return a function that runs ``doctor`` with a journal. Its messages can be pairs with a pid."""
     monkeypatch.setattr("raft_exporter.cli.doctor.pod_namespace", lambda: "")
     monkeypatch.setattr("raft_exporter.cli.diagnosis.host.booted_at", lambda: 0.0)
+    monkeypatch.setattr(rights, "os", SimpleNamespace(geteuid=lambda: 0))
     monkeypatch.setattr(service, "_PROC", tmp_path / "proc")
     monkeypatch.setattr(host_state, "_PROC", tmp_path / "proc")
 
@@ -184,7 +186,7 @@ def log_in(lines):
             ["[ERROR] raft: failed peer=a b", "{x"],
         ),
         "control characters": ([list(b"\x1b[2Ja\xff\r[bold]b")], ["\\x1b[2Ja\ufffd\\r[bold]b"]),
-        "a long line": (["x" * 5000], ["x" * 1000 + "..."]),
+        "a long line": (["x" * 5000], ["x" * 400 + "..." + "x" * 600]),
         "several messages in one entry": ([["a", "b"], [300], "cause"], ["cause"]),
     },
 )
@@ -209,7 +211,7 @@ def test_it_finds_the_lines_without_the_process(doctor, tmp_path, options, selec
     "options, last",
     {
         "--no-log": ({"words": ["--no-log"]}, "✓ Healthy"),
-        "another host": ({"host": "other"}, "To see the server log, run raft-exporter doctor on other."),
+        "another host": ({"host": "other"}, "To see the server log, run sudo raft-exporter doctor on other."),
         "an unknown program": ({"command": ""}, "  sudo journalctl --unit=UNIT --lines=20"),
     },
 )
@@ -232,7 +234,7 @@ def test_in_a_pod_it_prints_the_command(doctor, monkeypatch):
 
 def changes_in(lines):
     """Return the facts and the changes that have a time, without the time of their last repetition."""
-    dated = (re.fullmatch(r"  [-\d]+ [:\d]+  (.*)", line) for line in lines)
+    dated = (re.fullmatch(r"  [-\d]+ [:\d]+  (?!logged)(.*)", line) for line in lines)
     return [re.sub(r", last at [-\d :]+", "", found[1]) for found in dated if found]
 
 
@@ -250,6 +252,12 @@ def terminal(monkeypatch):
     stdout = SimpleNamespace(isatty=lambda: True)
     monkeypatch.setattr("raft_exporter.cli.doctor.sys", SimpleNamespace(stdout=stdout, exit=sys.exit))
     monkeypatch.setenv("COLUMNS", "120")
+
+
+@pytest.fixture
+def without_quotes(monkeypatch):
+    """No error stands below the problem, so the log section has to choose among all lines."""
+    monkeypatch.setattr("raft_exporter.cli.diagnosis.evidence.quotes_of", lambda *_: [])
 
 
 @pytest.mark.usefixtures("terminal")
@@ -285,8 +293,8 @@ def test_a_problem_that_has_alerted_counts_for_an_hour(doctor, ago, alerted_for,
 def test_it_names_a_changed_file_but_no_argument(doctor, tmp_path):
     (file := tmp_path / "vault.hcl").write_text("content")
     units = UNITS.replace("-config=/etc/vault.d", f"-token=s3cr3t -config {file}")
-    lines = doctor(units=units)
-    assert changes_in(lines) == [f"{file} changed"]
+    lines = doctor(units=units, of_unit=[STARTED])
+    assert changes_in(lines) == [f"{file} changed", "the server started"]
     assert not re.search("s3cr3t|content", "".join(lines))
 
 
@@ -454,9 +462,9 @@ def test_an_incident_fits_on_one_screen_with_its_cause_and_each_failing_check(do
     health = HealthView("warning", (offline_check("n3"),), effect="needs_attention")
     lines = doctor(*NOISE, cause, *NOISE[:8], checks=[*PASSING, *failing, *OPTIONAL], health=health)
     assert (30 < len(lines) < 40, max(map(len, lines)) <= 120) == (True, True)
-    assert (lines[0], lines[4:6]) == ("! Needs attention", ["First step:", "  Start the node."])
+    assert (lines[0], lines[7:9]) == ("! Needs attention", ["First step:", "  Start the node."])
     assert "".join(lines).count("FAIL") == 5
-    assert any(re.fullmatch(r"    \.\.\..*: read-only file system", line) for line in lines)
+    assert " ".join(" ".join(lines[:7]).split()).endswith(": read-only file system")
 
 
 def outage(since_seconds):
@@ -474,9 +482,7 @@ def failing(count):
 @pytest.mark.usefixtures("terminal")
 def test_a_full_screen_keeps_the_reason_of_a_seal_and_the_restore(doctor):
     lines = doctor(*SEALED, checks=failing(12), health=outage(120.0), of_unit=[STOPPING, STARTED])
-    assert (
-        "failed to perform key upgrades, sealing" in lines[lines.index("Before the server was sealed:") + 1]
-    )
+    assert "failed to perform key upgrades, sealing" in lines[lines.index("Found on this host:") + 1]
     assert "a snapshot was restored" in changes_in(lines)
 
 
@@ -512,7 +518,7 @@ def test_on_an_isolated_host_the_problem_began_with_the_suspected_outage(doctor)
     assert ("[ERROR] cause" in text, "before the problem began" in text) == (True, False)
 
 
-@pytest.mark.usefixtures("terminal")
+@pytest.mark.usefixtures("terminal", "without_quotes")
 @pytest.mark.parametrize(("is_running", "shown"), [(True, "first"), (False, "last")])
 def test_with_room_for_one_line_only_an_ended_server_shows_its_last(doctor, monkeypatch, is_running, shown):
     process = service.ServerProcess(Path("/nowhere"), [], 0.0, is_paused=False, listens=True)
@@ -522,7 +528,7 @@ def test_with_room_for_one_line_only_an_ended_server_shows_its_last(doctor, monk
     assert [line.split()[1] for line in lines if "[ERROR]" in line] == [shown]
 
 
-@pytest.mark.usefixtures("terminal")
+@pytest.mark.usefixtures("terminal", "without_quotes")
 @pytest.mark.parametrize(("end", "shown"), [([], "key upgrades"), (["panic: bad"], "panic: bad")])
 def test_a_recovery_displaces_neither_a_seal_nor_a_crash(doctor, monkeypatch, end, shown):
     monkeypatch.setenv("COLUMNS", "80")
@@ -540,7 +546,7 @@ def test_a_recovery_long_before_the_problem_has_no_priority(doctor, tmp_path):
     assert [text in output for text in ("recovered with", "[ERROR]", "Voter wrong")] == [True, True, False]
 
 
-@pytest.mark.usefixtures("terminal")
+@pytest.mark.usefixtures("terminal", "without_quotes")
 @pytest.mark.parametrize(("restarted_ago", "shown"), [(1800, "first"), (40, "stopped")])
 def test_an_earlier_restart_does_not_displace_the_first_error(doctor, tmp_path, restarted_ago, shown):
     script = (restarted_ago, 7, "[INFO] stopped " * 12), (5, 8, "[ERROR] first " * 12)
@@ -570,10 +576,20 @@ def test_the_crash_of_another_program_is_no_crash_of_the_server(doctor, tmp_path
     assert (text in output, "the server crashed" in output) == (True, False)
 
 
-def test_pressure_is_shown_only_during_a_problem(doctor, tmp_path):
+def test_pressure_is_shown_only_for_slowness_or_a_hang(doctor, tmp_path):
     (folder := tmp_path / "proc/pressure").mkdir(parents=True)
     (folder / "io").write_text("some avg10=90.00 avg60=81.20 avg300=3.00 total=1\n")
-    assert ["I/O 81 %" in "".join(doctor(works=works)) for works in (False, True)] == [True, False]
+    stalled = replace(member("n1", State.STALLED), own=True)
+    cases = {
+        "healthy": doctor(works=True),
+        "down": doctor(health=outage(120.0)),
+        "slow": doctor(health=replace(blocked(), checks=blocked().checks[1:])),
+        "hung": doctor(health=outage(120.0), members=[stalled]),
+        "silent leader": doctor(health=replace(blocked(), checks=blocked().checks[:1])),
+        "leader with an error": doctor(AUDIT, health=replace(blocked(), checks=blocked().checks[:1])),
+    }
+    shown = [name for name, lines in cases.items() if "I/O 81 %" in "".join(lines)]
+    assert shown == ["slow", "hung", "silent leader"]
 
 
 @pytest.mark.usefixtures("terminal")
@@ -649,10 +665,7 @@ def test_the_errors_of_a_full_audit_volume_stand_directly_below_the_problem(doct
         "Found on this host:",
         "First step:",
     )
-    assert changes_in(lines) == [
-        'the server log has "no space left on device" (at least 3 times)',
-        'the server log has "failed to audit" (at least 3 times)',
-    ]
+    assert re.search(r"logged 3 times: .* failed to audit .* no space left on +device", "".join(lines[:5]))
     assert len(lines) < 40
 
 
@@ -688,11 +701,7 @@ def test_only_the_problem_and_the_facts_are_bold(doctor, monkeypatch, tmp_path):
     monkeypatch.delenv("NO_COLOR", raising=False)
     lines = doctor(AUDIT, health=blocked(), checks=failing(1), of_unit=[STARTED])
     bold = [line for line in lines if re.search(r"\x1b\[1[;m]", line)]
-    assert [re.search("critical|no space|to audit|$", line)[0] for line in bold] == [
-        "critical",
-        "no space",
-        "to audit",
-    ]
+    assert [re.search("critical|no space|$", line)[0] for line in bold] == ["critical", "no space"]
     assert "for a CPU 99 %" in "".join(lines)
 
 
@@ -706,7 +715,8 @@ def test_only_the_problem_and_the_facts_are_bold(doctor, monkeypatch, tmp_path):
     },
 )
 def test_a_line_gives_no_fact(doctor, message, words):
-    assert "Found on this host:" not in doctor(message, health=blocked(), words=words)
+    lines = doctor(message, health=blocked(), words=words)
+    assert (changes_in(lines), "secret/audit" in "".join(lines)) == ([], False)
 
 
 @pytest.mark.parametrize("is_here", [True, False])
@@ -738,3 +748,139 @@ def test_a_bundle_has_the_facts_of_its_host_and_no_line_of_the_log(doctor, reque
 def test_the_changes_leave_the_log_its_fewest_rows(doctor, count):
     exits = [EXIT | {"EXIT_STATUS": str(code)} for code in range(1, 9)]
     assert len(doctor(*WORDS, checks=failing(count), health=outage(120.0), of_unit=exits)) < 40
+
+
+def page(since_seconds):
+    title = "One more failure stops writes. n3 is down."
+    text = "Writes still work, with 2 of 3 voters. The Raft port of n3 refuses connections."
+    check = replace(outage(since_seconds).checks[0], check="quorum_at_risk", title=title, text=text)
+    return HealthView("critical", (check,), effect="at_risk")
+
+
+@pytest.mark.usefixtures("terminal")
+@pytest.mark.parametrize("source", ["journal", "file"])
+@pytest.mark.parametrize("columns", ["80", "120"])
+@pytest.mark.parametrize(
+    ("name", "is_running", "words"),
+    [
+        ("vault-without-disable-mlock", False, "logged: ERROR: disable_mlock must be configured"),
+        ("vault-seal-unreachable", False, "error parsing Seal configuration: .* connection refused"),
+        ("vault-start-with-expired-token", False, "error parsing Seal configuration: .* invalid token"),
+        ("vault-port-in-use", False, "bind: address already in use"),
+        ("vault-damaged-database", False, "logged: panic: assertion failed: Page expected to be: 9"),
+        ("vault-seal-migration", True, "core: entering seal migration mode"),
+        ("vault-seal-token-expired", True, "logged 3 times: .ERROR. failed to encrypt value using any seal"),
+        ("vault-audit-volume-full", True, r"logged \d times: .* failed to audit .* no space left on device"),
+        ("nomad-other-gossip-key", True, "logged 5 times: .* but remote state is not encrypted"),
+    ],
+)
+def test_the_first_ten_rows_have_the_error_of_a_real_server(
+    doctor, monkeypatch, tmp_path, *, source, columns, name, is_running, words
+):
+    log = real_log(name)
+    now = excerpt(log).written_at + 20 if source == "file" else time.time() - 100
+    monkeypatch.setattr("raft_exporter.cli.diagnosis.evidence.time", SimpleNamespace(time=lambda: now))
+    monkeypatch.setenv("COLUMNS", columns)
+    process = service.ServerProcess(Path("/nowhere"), [], 0.0, is_paused=False, listens=True)
+    monkeypatch.setattr(service, "_processes", lambda _: [process] * is_running)
+    (file := tmp_path / "server.log").write_text("\n".join(log))
+    lines = doctor(*log, words=["--log-file", file] * (source == "file"), health=page(30.0))
+    assert re.search(words, " ".join(" ".join(lines[:10]).split())), lines
+    assert not re.search('log has "out of memory|logged.*(HA lock|RPC layer)', "\n".join(lines))
+    assert (len(lines) < 40, max(map(len, lines)) <= int(columns)) == (True, True)
+
+
+@pytest.mark.usefixtures("terminal")
+def test_a_long_error_keeps_its_reason_and_stands_once(doctor):
+    error = f'{TIME} [ERROR] raft: failed: error="{"long " * 150}: the reason" {"field=value " * 12}'
+    lines = doctor(error, error, "[INFO] exit", health=page(120.0))
+    assert ["the reason" in " ".join(" ".join(each).split()) for each in (lines[:10], lines[10:])] == [
+        True,
+        False,
+    ]
+
+
+@pytest.mark.usefixtures("terminal")
+def test_an_error_about_a_member_that_is_down_follows_the_facts(doctor):
+    members = [member("n3", State.OFFLINE), replace(member("n2", State.OFFLINE), address="10.0.0.2:7000")]
+    error = "[ERROR] raft: failed to heartbeat to: peer=10.0.0.2:7000"
+    text = "".join(doctor(error, health=page(120.0), members=members, of_unit=[{"UNIT_RESULT": "oom-kill"}]))
+    assert text.index("OOM kill") < text.index(f"logged: {error}")
+
+
+@examples(
+    "of_unit, online_ago, is_change",
+    {
+        "the server has never run": ([], None, False),
+        "each start has failed": ([STARTED, EXIT, STARTED, EXIT], None, False),
+        "it was first online after the file was written": ([], -30, False),
+        "it was online before": ([], 30, True),
+        "it ran before, and was stopped": ([STARTED, STOPPING], None, True),
+    },
+)
+def test_a_file_has_changed_only_if_the_server_ran_well_before(
+    doctor, tmp_path, of_unit, online_ago, is_change
+):
+    (file := tmp_path / "vault.hcl").write_text("content")
+    online = Event(1, time.time() - (online_ago or 0), EntryKind.STATE, "n1", State.UNKNOWN, State.ONLINE)
+    facts = {"of_unit": of_unit, "events": [online] * bool(online_ago), "members": [member("n1")]}
+    lines = doctor(units=UNITS.replace("/etc/vault.d", str(file)), **facts)
+    assert (f"{file} changed" in changes_in(lines)) is is_change
+
+
+UNKNOWN = HealthView("unknown", (), "It is unknown whether writes work.", effect="unknown")
+
+
+@examples(
+    "facts, first",
+    {
+        "nothing is known": ({}, "? Unknown"),
+        "only a routine stop": ({"of_unit": [STOPPING]}, "? Unknown"),
+        "a crash loop": ({"of_unit": [STARTED, EXIT] * 3}, "! Fault found on this host"),
+        "a problem": ({"health": replace(UNKNOWN, checks=(offline_check("n3"),))}, "warning: n3 is offline."),
+        "a suspected outage": (
+            {"health": replace(UNKNOWN, suspected=offline_check("n3")), "of_unit": [EXIT]},
+            "? Writes may be blocked",
+        ),
+    },
+)
+def test_the_first_line_is_unknown_only_if_no_fault_is_known(doctor, facts, first):
+    assert doctor(**{"health": UNKNOWN} | facts)[0].startswith(first)
+
+
+@pytest.mark.parametrize(
+    ("log", "words", "is_noted"), [([], [], True), (["a"], [], False), ([], ["--no-log"], False)]
+)
+def test_a_user_who_gets_no_log_hears_of_sudo_first(doctor, monkeypatch, log, words, is_noted):
+    monkeypatch.setattr(rights.os, "geteuid", lambda: 1000)
+    first = doctor(*log, words=words, health=outage(120.0))[0]
+    assert (first == "This user can't read the server log. Run: sudo raft-exporter doctor") is is_noted
+
+
+@pytest.mark.parametrize("failure", [{"exc": requests.ConnectionError}, {"status_code": 401}])
+def test_a_user_who_may_not_open_the_socket_is_not_told_that_the_sidecar_is_down(
+    requests_mock, monkeypatch, failure
+):
+    def refuse(*_):
+        raise PermissionError
+
+    monkeypatch.setattr(unix_socket, "connect", refuse)
+    requests_mock.get(f"{API}/checkup", **failure)
+    result = run("doctor")
+    note = "This user may not ask the sidecar. Run: sudo raft-exporter doctor\n"
+    assert (result.exit_code, result.stdout, result.stderr) == (1, note, "")
+
+
+def test_a_sidecar_that_denies_access_is_not_called_silent(doctor, requests_mock, tmp_path):
+    doctor("cause")
+    requests_mock.get(f"{API}/checkup", status_code=401)
+    assert "The sidecar denies access." in run("doctor", PATH=str(tmp_path)).stdout
+
+
+def test_a_file_from_the_second_of_the_first_start_is_no_change(doctor, monkeypatch, tmp_path):
+    """The start of a process is known only to a second, so the file can seem to be newer."""
+    (file := tmp_path / "vault.hcl").write_text("content")
+    arguments = ["vault", "server", f"-config={file}"]
+    process = service.ServerProcess(Path("/nowhere"), arguments, time.time() - 1, False, True)
+    monkeypatch.setattr(service, "_processes", lambda _: [process])
+    assert changes_in(doctor()) == ["the server started"]

@@ -16,7 +16,7 @@ from msgspec.structs import replace
 from raft_exporter.sources.node_api.registry import SYSTEMS
 from raft_exporter.storage.events import EntryKind
 from raft_exporter.views.api_responses import Event, Events
-from raft_exporter.views.cluster_view import HealthView
+from raft_exporter.views.api_types import HealthView
 from tests.cli.commands import API, NO_SIDECAR, URL, answer, printed, run
 from tests.web.fake_sidecar import cluster, member, offline_check
 
@@ -151,7 +151,7 @@ def test_beside_a_removed_server_it_does_not_begin_with_the_healthy_cluster(requ
     healthy = HealthView("ok", (), effect="healthy")
     requests_mock.get(re.compile(r"http://n\d:19641/"), content=msgspec.json.encode(healthy))
     lines = beside(requests_mock, monkeypatch, REMOVED, removed=True)
-    assert (lines[0], "no problem" in lines) == ("? Unknown", True)
+    assert (lines[0], "no problem" in lines) == ("! This server is not in the cluster", True)
 
 
 OTHER_REGION = replace(
@@ -180,7 +180,7 @@ def test_one_screen_has_only_the_first_failure_beside_a_server_that_is_no_member
     failing = [check(name, False) for name in ("node", "API", "probe")]
     lines = beside(requests_mock, monkeypatch, OTHER_REGION, failing, removed=True)
     assert [line.split()[1] for line in lines if line.startswith("FAIL")] == shown
-    assert ("Further checks that fail: 2." in lines) is is_terminal
+    assert ("These checks fail too: API, probe." in lines) is is_terminal
 
 
 def test_the_changes_begin_an_hour_before_the_problem_that_another_sidecar_reports(
@@ -193,10 +193,10 @@ def test_the_changes_begin_an_hour_before_the_problem_that_another_sidecar_repor
     assert "n4 joined" in "".join(beside(requests_mock, monkeypatch, REMOVED, removed=True))
 
 
-def test_if_no_other_sidecar_answers_the_effect_stays_unknown(requests_mock, monkeypatch):
+def test_if_no_other_sidecar_answers_it_says_what_this_one_knows(requests_mock, monkeypatch):
     requests_mock.get(re.compile(r"http://n\d:19641/"), exc=requests.ConnectionError)
     lines = beside(requests_mock, monkeypatch, REMOVED, removed=True)
-    assert lines[:2] == ["? Unknown", f"unknown: {REMOVED.unknown}"]
+    assert lines[:2] == ["! This server is not in the cluster", f"unknown: {REMOVED.unknown}"]
 
 
 def test_after_a_loss_of_data_no_advice_leads_to_a_disk_or_a_token(requests_mock):

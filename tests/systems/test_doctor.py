@@ -136,7 +136,8 @@ def test_a_full_audit_volume_leads_the_screen_and_stays_in_the_report(tmp_path):
         set_up(*machines)
         host = fill_audit_volume(machines, cluster)
         screen = first_screen(host, "critical: Writes are blocked")
-        assert 'the server log has "no space left on device"' in "".join(screen.splitlines()[:10]), screen
+        first_rows = " ".join(" ".join(screen.splitlines()[:10]).split())
+        assert re.search(r"logged \d+ times: .*no space left on device", first_rows), screen
 
         host.run("raft-exporter bundle --to incident.tar.gz")
         report = host.run("raft-exporter report incident.tar.gz")

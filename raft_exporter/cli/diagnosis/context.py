@@ -7,6 +7,7 @@ import socket
 from collections.abc import Sequence
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
+from math import inf
 from pathlib import Path
 from typing import Final, NamedTuple
 
@@ -15,6 +16,7 @@ from raft_exporter.cli.diagnosis.leader_load import leader_load
 from raft_exporter.cli.host_sidecars import host_sidecars
 from raft_exporter.cli.other_systems import health_of
 from raft_exporter.cluster.addresses import host_of
+from raft_exporter.cluster.states import State
 from raft_exporter.health.checks.node import NODE_REMOVED
 from raft_exporter.health.verdict.effect import Effect
 from raft_exporter.health.verdict.status import UNKNOWN
@@ -22,7 +24,7 @@ from raft_exporter.runtime.errors import ClientError, RaftExporterError
 from raft_exporter.runtime.this_host import is_local_url, pod_namespace
 from raft_exporter.storage import database
 from raft_exporter.views.api_responses import Event, TroubledServer, WriteLoad
-from raft_exporter.views.cluster_view import ClusterView, HealthView, MemberView
+from raft_exporter.views.api_types import ClusterView, HealthView, MemberView
 from raft_exporter.views.recovery import data_losses
 from raft_exporter.web.client import SidecarClient
 
@@ -59,6 +61,20 @@ class ClusterContext(NamedTuple):
     """The line about the leader's load, while writes are slow or fail."""
     caution: str = ""
     """What the reader must do before the first step, because of a fact that only ``doctor`` has."""
+    own_id: str | None = None
+    is_removed: bool = False
+    """Whether the cluster has removed this node."""
+
+    @property
+    def own(self) -> MemberView | None:
+        """The member beside the sidecar, if the sidecar lists it."""
+        return next((each for each in self.members if each.own), None)
+
+    @property
+    def first_online(self) -> float:
+        """The first Unix time at which the event log shows this node online. Infinite if there is none."""
+        own = (each for each in self.events or () if each.peer == self.own_id)
+        return min((each.at for each in own if State.ONLINE in {each.before, each.after}), default=inf)
 
     @property
     def healths(self) -> list[HealthView]:
@@ -96,6 +112,8 @@ def from_sidecar(
         address = next((each.address for each in view.members if each.own), "")
         context = context._replace(
             members=view.members,
+            own_id=view.node.id,
+            is_removed=view.node.removed,
             address=host_of(address),
             data_dir=view.node.server_dir or view.node.data_dir or "",
             own_names=_own_names(view) if is_beside_server else frozenset(),
@@ -136,9 +154,9 @@ def _ask_others(client: SidecarClient, own_id: str | None) -> OtherSidecar | Non
     return next((OtherSidecar(client.name_of(peer), each) for peer, each in useful), None)
 
 
-def from_files(system: str | None) -> ClusterContext:
-    """Return the context from the configuration and the database of a sidecar that does not answer."""
-    context = ClusterContext(HealthView(UNKNOWN, (), "The sidecar does not answer. Try a write."))
+def from_files(system: str | None, why: str) -> ClusterContext:
+    """Return the context from a sidecar's configuration and database. ``why`` says why it can't be asked."""
+    context = ClusterContext(HealthView(UNKNOWN, (), why))
     units = [each.unit for each in host_sidecars()]
     units = [each for each in units if each.instance == system] or units
     with suppress(RaftExporterError):
@@ -149,5 +167,5 @@ def from_files(system: str | None) -> ClusterContext:
             context = context._replace(events=[*map(Event.of, stored.events)])
             if memory := stored.memory:
                 own = (each.server.address for each in memory.members if each.server.id == memory.node)
-                context = context._replace(address=host_of(next(own, "")))
+                context = context._replace(address=host_of(next(own, "")), own_id=memory.node)
     return context

@@ -11,6 +11,7 @@ from collections.abc import Iterator, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
 from itertools import islice
+from math import inf
 from pathlib import Path
 from typing import Final
 
@@ -31,6 +32,8 @@ EDITED: Final = " changed"
 _CONFIGURATION: Final = re.compile(r"\0--?config(?:-file|-dir)?[=\0]([^\0]+)")
 _MAX_FILES: Final = 1000
 _DAY: Final = 86_400.0
+_RAN_WELL: Final = 60.0
+"""A server has run well if it did not fail within this many seconds after its start."""
 _KILLED: Final = re.compile(r"Killed process \d+ \((.+?)\)")
 _LINK_DOWN: Final = re.compile(r"(\w+):? (?:NIC )?Link is Down", re.IGNORECASE)
 
@@ -49,12 +52,12 @@ class _Interface(Struct):
 class HostChanges:
     """Finds what has changed on this host after the Unix time ``since``.
 
-    After a call of :meth:`read`, ``unread`` lists the sources that could not be read, such as "the server's
-    files".
+    ``online_at`` is the first Unix time at which the sidecar has seen the server work. After a call of
+    :meth:`read`, ``unread`` lists the sources that could not be read, such as "the server's files".
     """
 
-    def __init__(self, service: HostService, since: float) -> None:
-        self._service, self._since = service, since
+    def __init__(self, service: HostService, since: float, online_at: float = inf) -> None:
+        self._service, self._since, self._online_at = service, since, online_at
         self.unread: list[str] = []
 
     def read(self, address: str, data_dir: str, *, with_journal: bool) -> list[Change]:
@@ -91,11 +94,14 @@ class HostChanges:
         the server restarts: a file that was edited last week can break today's restart. So if the server has
         restarted after ``since``, the search goes back to its last start before ``since``. If that start is
         unknown, the search begins one day before ``since``.
+
+        A file from before the server first ran well is a part of its installation, and no change.
         """
         starts = [each.at for each in changes if each.text.startswith(STARTED) or each.is_fault]
         since = self._since
         if any(at >= since for at in starts):
             since = max((at for at in starts if at < since), default=since - _DAY)
+        since = max(since, min(self._online_at, _first_good_start(changes) + _RAN_WELL))
         for path in dict.fromkeys(self._paths()):
             try:
                 for file in sorted(islice(path.iterdir(), _MAX_FILES)) if path.is_dir() else [path]:
@@ -162,3 +168,10 @@ class HostChanges:
             blocks, size, inodes, free_inodes = map(int, numbers)
             if blocks * size < FULL_BELOW or (inodes and not free_inodes):
                 yield Change(NOW, "the data disk is full", is_fault=True)
+
+
+def _first_good_start(changes: Sequence[Change]) -> float:
+    """Return the Unix time of the first start that no failure followed at once. Infinite if there is none."""
+    faults = [each.at for each in changes if each.is_fault]
+    starts = (each.at for each in changes if each.text.startswith(STARTED))
+    return min((at for at in starts if not any(0 <= each - at < _RAN_WELL for each in faults)), default=inf)

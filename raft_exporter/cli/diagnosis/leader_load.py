@@ -4,7 +4,7 @@ from contextlib import suppress
 
 from raft_exporter.runtime.errors import ClientError
 from raft_exporter.views.api_responses import WriteLoad
-from raft_exporter.views.cluster_view import ClusterView
+from raft_exporter.views.api_types import ClusterView
 from raft_exporter.web.client import SidecarClient
 
 

@@ -14,6 +14,10 @@ import msgspec
 
 TIME: Final = re.compile(r"\s*(\d{4}-\d\d-\d\dT\S+)")
 """The time with which a server begins its own lines."""
+PLAIN_ERROR: Final = re.compile(r"(==> )?(error|failed)\b", re.IGNORECASE)
+"""Matches the start of an error that a server prints without its logger, as when it can't start."""
+ERROR_FIELD: Final = re.compile(r'\berr(?:or)?=("(?:[^"\\]|\\.)*+"|.*?(?= \w+=|$))')
+"""Matches the field of a log line that has the error."""
 
 _LENGTH: Final = 1000
 _DAY: Final = 86_400.0
@@ -57,6 +61,8 @@ class Line(NamedTuple):
     pid: str = ""
     program: str = ""
     unit: str = ""
+    is_dated: bool = True
+    """False if ``at`` is only the time of an earlier line."""
 
 
 def unwrapped(text: str) -> Line:
@@ -111,9 +117,12 @@ def journal_text(message: Any) -> str:
     return message if isinstance(message, str) else ""
 
 
-def shortened(text: str) -> str:
-    """Return the beginning of a very long line."""
-    return text if len(text) <= _LENGTH else f"{text[:_LENGTH]}..."
+def shortened(text: str, length: int = _LENGTH) -> str:
+    """Return a line without its middle, if it is too long. A Go error ends with its reason."""
+    if len(text) <= length:
+        return text
+    start = length * 2 // 5
+    return f"{text[:start]}...{text[start - length :]}"
 
 
 def _json(text: str) -> dict[str, Any]:

@@ -7,7 +7,7 @@ from math import inf
 from typing import Final, NamedTuple
 
 from raft_exporter.cli.diagnosis.crashes import CRASH, first_function, is_stack
-from raft_exporter.cli.diagnosis.log_formats import TIME, Line, shortened
+from raft_exporter.cli.diagnosis.log_formats import PLAIN_ERROR, TIME, Line, shortened
 from raft_exporter.cli.diagnosis.milestones import before_seal, log_changes, recovered_members
 from raft_exporter.cli.diagnosis.phrases import phrases_in
 from raft_exporter.views.changes import Change
@@ -31,7 +31,7 @@ _RECENT: Final = 300.0
 _FIRST_STACKS: Final = 200
 """How many lines after a crash are searched for the function that crashed."""
 
-_VARYING: Final = re.compile(r"\b(?:url|path)=\S+|\b[a-f]*+\d[\w-]*")
+_VARYING: Final = re.compile(r"\b(?:url|(?:request_)?path)=\S+|\b[a-f]*+\d[\w-]*")
 """Matches the parts in which repetitions of a log line differ: requests, times, ports and ids."""
 _CONTINUATION: Final = re.compile(r"\s*\||\s*\w+=$|\s+\w+=")
 """Matches a line that continues the previous message.
@@ -116,6 +116,8 @@ class Excerpt(NamedTuple):
     phrases: Sequence[Fact] = ()
     is_unlisted: bool = False
     """Whether the server has found that its own Raft configuration lacks it, and has kept its role since."""
+    messages: Sequence[Line] = ()
+    """All messages that were read, oldest first, without stack traces."""
 
     @property
     def has_lines(self) -> bool:
@@ -145,9 +147,9 @@ def excerpt_of(log: Sequence[Line], times: ProblemTimes, of_host: Sequence[Line]
     since = times.since
     lines: list[Line] = []
     of_sidecar: list[Line] = []
-    for line in _joined(log):
-        if line.text and not is_stack(line.text):
-            (of_sidecar if OF_SIDECAR.search(line.text) else lines).append(line)
+    messages = [line for line in _joined(log) if line.text and not is_stack(line.text)]
+    for line in messages:
+        (of_sidecar if OF_SIDECAR.search(line.text) else lines).append(line)
     written_at = max((each[-1].at for each in (lines, of_sidecar) if each), default=0.0)
     of_sidecar = [line for line in of_sidecar if line.at >= written_at - _RECENT]
     end = max((number for number, line in enumerate(lines) if CRASH.match(line.text)), default=-1)
@@ -181,6 +183,7 @@ def excerpt_of(log: Sequence[Line], times: ProblemTimes, of_host: Sequence[Line]
         phrases=phrases_in(lines),
         is_unlisted=_UNLISTED
         in next((each.text for each in reversed(lines) if _ELECTION.search(each.text)), ""),
+        messages=messages,
     )
 
 
@@ -205,7 +208,7 @@ def _crashes(log: Sequence[Line]) -> list[Crash]:
     return crashes
 
 
-def _kind(line: Line) -> str:
+def kind_of(line: Line) -> str:
     """Return the text of a line without the parts that vary, so that its repetitions are equal."""
     return _VARYING.sub("", line.text)
 
@@ -216,7 +219,7 @@ def _different(lines: Sequence[Line], count: int) -> list[Line]:
     for line in reversed(lines):
         if len(found) == count:
             break
-        found.setdefault(_kind(line), line)
+        found.setdefault(kind_of(line), line)
     return [*reversed(found.values())]
 
 
@@ -227,11 +230,11 @@ def _beginning(lines: Sequence[Line], began: float) -> list[Line]:
     errors and warnings take precedence. The other lines are those closest to ``began``.
     """
     start, end = began - _AROUND_BEGINNING[0], began + _AROUND_BEGINNING[1]
-    usual = {_kind(line) for line in lines if start - _RECENT <= line.at < start}
+    usual = {kind_of(line) for line in lines if start - _RECENT <= line.at < start}
     first: dict[str, Line] = {}
     for line in lines if began else ():
         if start <= line.at <= end and not CRASH.match(line.text):
-            first.setdefault(_kind(line), line)
+            first.setdefault(kind_of(line), line)
     new = [line for kind, line in first.items() if kind not in usual]
     chosen = sorted(new, key=lambda line: (0, 0.0) if level(line) else (1, abs(line.at - began)))
     return [line for line in new if line in chosen[:_AT_BEGINNING]]
@@ -239,8 +242,8 @@ def _beginning(lines: Sequence[Line], began: float) -> list[Line]:
 
 def _frequent(recent: Sequence[Line], shown: Sequence[Line]) -> list[tuple[Line, int]]:
     """Return the most frequent errors, and then warnings, that are not ``shown`` already."""
-    errors = [(_kind(line), line) for line in recent if level(line)]
-    counts, last, shown_kinds = Counter(kind for kind, _ in errors), dict(errors), set(map(_kind, shown))
+    errors = [(kind_of(line), line) for line in recent if level(line)]
+    counts, last, shown_kinds = Counter(kind for kind, _ in errors), dict(errors), set(map(kind_of, shown))
     others = [(line, counts[kind]) for kind, line in last.items() if kind not in shown_kinds]
     return sorted(others, key=lambda each: (level(each[0]), each[1], each[0].at), reverse=True)[:_FREQUENT]
 
@@ -249,10 +252,19 @@ def _joined(lines: Iterable[Line]) -> Iterator[Line]:
     """Join each message with its continuation. A line without a time gets that of the one before."""
     message = Line("")
     for line in lines:
-        if _CONTINUATION.match(line.text) and TIME.match(message.text):
+        if _continues(message, line):
             more = line.text.strip(" \t|")
             message = message._replace(text=shortened(f"{message.text} {more}".strip()))
         else:
             yield message
-            message = Line(line.text.strip(), line.at or message.at, line.pid)
+            message = Line(line.text.strip(), line.at or message.at, line.pid, is_dated=bool(line.at))
     yield message
+
+
+def _continues(message: Line, line: Line) -> bool:
+    """Return whether a line is a part of the message before it. A plain error can be a whole paragraph."""
+    if not PLAIN_ERROR.match(message.text):
+        return bool(_CONTINUATION.match(line.text) and TIME.match(message.text))
+    is_new = TIME.match(line.text) or CRASH.match(line.text) or line.text.startswith("==>") or level(line)
+    is_repetition = line.text.strip() and message.text.startswith(line.text.strip())
+    return not (is_new or is_repetition) and line.pid == message.pid and line.at <= message.at + 1

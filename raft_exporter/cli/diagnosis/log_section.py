@@ -1,5 +1,6 @@
 """The part of ``doctor`` that shows the server log. On one screen, it has the lines that matter most."""
 
+import re
 import textwrap
 from collections.abc import Callable, Iterator, Sequence
 from itertools import groupby
@@ -10,7 +11,7 @@ from rich.console import Console, ConsoleOptions, RenderableType, RenderResult
 from rich.text import Text
 
 from raft_exporter.cli.diagnosis.log_formats import TIME, Line
-from raft_exporter.cli.diagnosis.log_lines import Crash, ProblemTimes, ServerLog, level
+from raft_exporter.cli.diagnosis.log_lines import Crash, ProblemTimes, ServerLog, kind_of, level
 from raft_exporter.views.terminal.plain_text import plain
 from raft_exporter.views.times import short_time
 
@@ -37,6 +38,11 @@ class _Entry(NamedTuple):
     text: str
     rank: int
 
+    @property
+    def kind(self) -> str:
+        """What the repetitions of the line have in common. A count before the line is not a part of it."""
+        return kind_of(Line(re.sub(r"^\d+x ", "", self.text)))
+
 
 class _LogText:
     """Renders one line of the log, indented.
@@ -59,12 +65,13 @@ class _LogText:
 
 
 def log_section(
-    log: ServerLog, times: ProblemTimes, *, has_problem: bool, fits: Fits | None
+    log: ServerLog, times: ProblemTimes, quoted: Sequence[Line], *, has_problem: bool, fits: Fits | None
 ) -> list[RenderableType]:
     """Return the section of ``doctor`` that shows the server log. The log's excerpt must not be empty.
 
     ``fits`` tests whether the section fits on the screen. The least important lines are left out until it
-    does. If ``fits`` is None, all lines are shown.
+    does. If ``fits`` is None, all lines are shown. Otherwise, the errors that are ``quoted`` above are left
+    out, except for a crash, which gets its function here.
 
     The lines before a crash that is not recent are among the least important. The section has a note if the
     log ends more than a minute before the problem began.
@@ -83,7 +90,8 @@ def log_section(
     # last crash, if there is one, and the final lines.
     elif is_old:
         entries = [each for each in entries if each.rank <= _FINAL] or entries
-    entries = _once(entries)
+    kinds = set(map(kind_of, quoted))
+    entries = [each for each in _once(entries) if each.rank == _CRASH or each.kind not in kinds]
     ranked = sorted(range(len(entries)), key=lambda number: (entries[number].rank, -number))
     section = head
     for count in range(1, len(ranked) + 1):

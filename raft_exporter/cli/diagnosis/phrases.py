@@ -1,5 +1,6 @@
 """The fixed list of phrases that ``doctor`` and ``bundle`` look for in a server log."""
 
+import re
 from collections.abc import Iterable
 from typing import Final
 
@@ -45,6 +46,14 @@ The list leaves out what each server logs when another one fails, such as "conne
 host" and "i/o timeout". Those would point to the wrong host.
 """
 
+_BEFORE: Final = r'(?:[:*\]] +|="?)'
+_AFTER: Final = r"(?: request| response)?+(?![\w-]| +[a-z]+\b(?!=))"
+_AS_ERROR: Final = {phrase: re.compile(f"{_BEFORE}{phrase}{_AFTER}") for phrase in PHRASES}
+"""Matches a phrase that is a whole part of a Go error, as in "write x: no space left on device".
+
+Within a sentence, it is only an explanation: "Mlock can cause Vault to run out of memory if ...".
+"""
+
 
 def phrases_in(lines: Iterable[Line]) -> list[Fact]:
     """Return a fact for each series of lines with a phrase. A pause of five minutes ends a series.
@@ -54,7 +63,7 @@ def phrases_in(lines: Iterable[Line]) -> list[Fact]:
     times: dict[str, list[float]] = {phrase: [] for phrase in PHRASES}
     for line in lines:
         for phrase in PHRASES:
-            if phrase in line.text and line.at:
+            if phrase in line.text and line.at and _AS_ERROR[phrase].search(line.text):
                 times[phrase].append(line.at)
     facts = []
     for rank, phrase in enumerate(PHRASES):

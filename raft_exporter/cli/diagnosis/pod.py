@@ -8,8 +8,8 @@ from typing import Final
 from rich.console import RenderableType
 
 from raft_exporter.health.texts.pod_command import DESCRIBE, pod_name
+from raft_exporter.views.api_types import MemberView
 from raft_exporter.views.changes import HOUR
-from raft_exporter.views.cluster_view import MemberView
 from raft_exporter.views.terminal.problems import ShellCommand
 from raft_exporter.views.times import duration
 

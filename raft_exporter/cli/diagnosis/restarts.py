@@ -12,6 +12,7 @@ from raft_exporter.cli.diagnosis.service import HostService
 from raft_exporter.views.changes import Change
 
 STARTED: Final = "the server started"
+EXITED: Final = "the server exited with code"
 OOM_KILL: Final = "the server ran out of memory, and was killed (OOM kill)"
 GAVE_UP: Final = "systemd gave up restarting the server"
 SKIPPED: Final = "systemd skipped the start of the server"

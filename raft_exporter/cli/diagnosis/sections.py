@@ -16,29 +16,41 @@ from raft_exporter.cli.diagnosis.service import ServerProcess
 from raft_exporter.cluster.names import listed
 from raft_exporter.cluster.states import DOWN
 from raft_exporter.health.checks import ABOUT_WRITES
+from raft_exporter.health.checks.node import STATE_UNKNOWN
 from raft_exporter.health.checks.slow_writes import COMMIT_SLOW
+from raft_exporter.health.checks.writes_unknown import WRITES_UNKNOWN
 from raft_exporter.health.inputs.templates import for_system
 from raft_exporter.health.verdict.effect import Effect
+from raft_exporter.health.verdict.status import UNKNOWN
+from raft_exporter.views.api_types import HealthView
 from raft_exporter.views.changes import NOW, Change, past_problems
-from raft_exporter.views.cluster_view import HealthView
 from raft_exporter.views.problems import problem_texts
 from raft_exporter.views.recovery import data_losses
 from raft_exporter.views.terminal.problems import EffectLine, Paragraph, problems
 from raft_exporter.views.times import duration, short_time
 
 _PAST_PROBLEMS: Final = 3
+_FAULT: Final = "bold yellow"
+_DOUBTS: Final = {STATE_UNKNOWN.name, WRITES_UNKNOWN.name}
+"""The problems that only say that something is unknown."""
 
 
 def answer(
-    context: ClusterContext, system: str, now: float, facts: Sequence[RenderableType], *, is_brief: bool
+    context: ClusterContext,
+    system: str,
+    now: float,
+    facts: Sequence[RenderableType],
+    *,
+    fault: str,
+    is_brief: bool,
 ) -> Iterator[RenderableType]:
     """Yield the cluster's state in one line, its present and recent problems, and the hosts to look at.
 
-    ``facts`` stand directly below the first problem.
+    ``facts`` stand directly below the first problem. ``fault`` sums up this host's faults, if it has any.
     With ``is_brief``, the recent problems are left out while there is a present one.
     """
     if context.has_lost_data:
-        yield from _lost_data(context, facts)
+        yield from _lost_data(context, facts, fault)
         return
     own, elsewhere = context.health, context.elsewhere
     past = past_problems(context.events or (), now)
@@ -47,7 +59,7 @@ def answer(
         (each.check, each.peer) for view in views for each in (*view.checks, *view.confirming, *view.ending)
     }
     # A healthy cluster is no good news about a server that is outside it.
-    yield EffectLine(own if views[-1].effect == Effect.HEALTHY else views[-1])
+    yield from _first_line(own if views[-1].effect == Effect.HEALTHY else views[-1], context, fault)
     first = next((view for view in reversed(views) if any(problem_texts(view))), None)
     if elsewhere and context.is_no_member and elsewhere.health.writes is not False:
         # The members only miss a voter. This sidecar knows why, and its failed writes follow from that.
@@ -76,7 +88,23 @@ def answer(
         yield from pod.describe_commands(affected, context.namespace, steps)
         yield from pod.new_pod(socket.gethostname(), context.namespace, now)
     elif hosts := [each.name for each in affected]:
-        yield for_system(f"To see what happened to {listed(hosts)}, run raft-exporter doctor there.", system)
+        yield for_system(
+            f"To see what happened to {listed(hosts)}, run sudo raft-exporter doctor there.", system
+        )
+
+
+def _first_line(health: HealthView, context: ClusterContext, fault: str) -> Iterator[RenderableType]:
+    """Yield the effect on the cluster. If that is unknown, what is known leads instead."""
+    is_unknown = health.effect == Effect.UNKNOWN or (not health.effect and health.status == UNKNOWN)
+    problems = (each for view in context.healths for each in (*view.checks, *view.confirming))
+    if not is_unknown or health.suspected or (health.alone and health.failed_writes):
+        yield EffectLine(health)
+    elif context.is_removed or context.is_no_member:
+        yield Paragraph("! This server is not in the cluster", _FAULT)
+    elif fault:
+        yield Paragraph(f"! {fault}", _FAULT)
+    elif all(each.check in _DOUBTS for each in problems):
+        yield EffectLine(health)
 
 
 def _of_other_sidecar(
@@ -86,10 +114,12 @@ def _of_other_sidecar(
     yield from _problems(other.health, context, facts) if any(problem_texts(other.health)) else ["no problem"]
 
 
-def _lost_data(context: ClusterContext, facts: Sequence[RenderableType]) -> Iterator[RenderableType]:
+def _lost_data(
+    context: ClusterContext, facts: Sequence[RenderableType], fault: str
+) -> Iterator[RenderableType]:
     """Yield only the problem of the lost data. The steps of the others can destroy what is left."""
     health = next(filter(data_losses, context.healths))
-    yield EffectLine(health)
+    yield from _first_line(health, context, fault)
     yield from _problems(HealthView(health.status, tuple(data_losses(health))), context, facts)
 
 

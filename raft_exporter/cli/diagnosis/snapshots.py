@@ -21,7 +21,7 @@ from raft_exporter.runtime.errors import ClientError
 from raft_exporter.runtime.this_host import is_local_url, is_this_host
 from raft_exporter.sources.disk import data_sizes, free_bytes, snapshot_files
 from raft_exporter.views.api_responses import Check
-from raft_exporter.views.cluster_view import HealthView, MemberView
+from raft_exporter.views.api_types import HealthView, MemberView
 from raft_exporter.web.client import SidecarClient
 
 

@@ -1,6 +1,7 @@
 """Lines of a real Vault, and a way to read lines as ``doctor --log-file`` does."""
 
 import io
+from pathlib import Path
 
 from raft_exporter.cli.diagnosis.log_file import LogFile
 from raft_exporter.cli.diagnosis.log_lines import ProblemTimes
@@ -49,3 +50,8 @@ def excerpt(lines, **options):
 
 def texts(lines):
     return [line.text for line in lines]
+
+
+def real_log(name):
+    """Return what Vault 2.0.1 or Nomad 1.11.3 printed with a fault. Its seal, or its peer, was a mock."""
+    return Path(__file__).with_name("server_logs").joinpath(f"{name}.txt").read_text().splitlines()

@@ -12,7 +12,7 @@ from raft_exporter.cli.diagnosis.context import ClusterContext
 from raft_exporter.cli.diagnosis.evidence import Diagnosis
 from raft_exporter.cli.diagnosis.host import HostChanges
 from raft_exporter.cli.diagnosis.service import HostService, ServerProcess
-from raft_exporter.views.cluster_view import HealthView
+from raft_exporter.views.api_types import HealthView
 from tests.cluster.story import examples
 
 UNIT = "system.slice/vault.service"
