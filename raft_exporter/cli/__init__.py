@@ -5,9 +5,12 @@ environment variable, ``RAFT_EXPORTER_<COMMAND>_<OPTION>``; spaces separate mult
 read from environment variables and files.
 """
 
+import atexit
+import gc
+import sys
 from collections.abc import Iterator, Mapping
 from importlib import import_module
-from typing import Final
+from typing import Any, Final
 
 import click
 
@@ -55,6 +58,19 @@ A summary is a copy of the first sentence of the command's docstring, so that ``
 test compares the two.
 """
 _COMMANDS: Final = sorted(name for names in _TASKS.values() for name in names)
+_QUESTIONS: Final = {"events", "health", "report", "safe-to-restart", "status"}
+"""The commands that only read, and spend most of their time on imports. They import a module on first use.
+
+The sidecar and the commands that change something must not do that. They could otherwise need a module from a
+disk that hangs, or from a package that an upgrade has just replaced.
+"""
+
+
+def _start_quickly() -> None:
+    """Import each module on first use, and keep the garbage collector from searching the modules in vain."""
+    sys.set_lazy_imports("all")
+    gc.set_threshold(100_000)
+    atexit.register(gc.freeze)
 
 
 class _Commands(Mapping[str, click.Command]):
@@ -75,6 +91,12 @@ class _Commands(Mapping[str, click.Command]):
 
 
 class _Main(click.Group):
+    def __call__(self, *args: Any, **options: Any) -> Any:
+        """Run the command of this process."""
+        if not (args or options) and _QUESTIONS.intersection(sys.argv[1:2]):
+            _start_quickly()
+        return super().__call__(*args, **options)
+
     @reported
     def invoke(self, ctx: click.Context) -> None:
         """Run a command, and report its errors."""
