@@ -20,7 +20,7 @@ from generators.pictures.site import installed
 from generators.pictures.timeline import document
 from raft_exporter.cli.exit_codes import reported
 from raft_exporter.runtime.errors import DemoError
-from raft_exporter.views.incident import escaped
+from raft_exporter.views.markdown import escaped
 
 _REPOSITORY: Final = Path(__file__).resolve().parents[2]
 FOLDER: Final = _REPOSITORY / "docs" / "pictures"

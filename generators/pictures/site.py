@@ -14,7 +14,7 @@ from lab.machines import Machine, UnitCluster, booted
 from lab.programs import find
 from lab.waiting import require
 from raft_exporter.demo.receiver import Receiver
-from raft_exporter.views.incident import escaped
+from raft_exporter.views.markdown import escaped
 
 _SUBNET: Final = "10.0.0"
 _MONITORING_HOST: Final = 9
@@ -83,11 +83,11 @@ def installed(home: Path, keep: Keep) -> Iterator[Site]:
             "the autopilot has all voters",
             lambda: not first.sh("raft-exporter status --node $VAULT_ADDR").returncode,
         )
-        job = _set_up(hosts, keep)
+        job = _set_up(hosts)
         with walkthrough.monitoring(monitor, job, files_from=first) as receiver:
             walkthrough.until_scraped(monitor)
             require("doctor finds nothing to fix", lambda: not first.sh(walkthrough.DOCTOR).returncode, 5.0)
-            keep("test-alert", typed(first, walkthrough.TEST_ALERT.strip()))
+            typed(first, walkthrough.TEST_ALERT.strip())
             require(
                 "the test alert resolves",
                 lambda: any(each.status == "resolved" for each in receiver.notifications),
@@ -104,11 +104,10 @@ def _use_usual_paths(machine: Machine) -> None:
     del machine.variables["VAULT_CLIENT_CERT"], machine.variables["VAULT_CLIENT_KEY"]
 
 
-def _set_up(hosts: list[Machine], keep: Keep) -> str:
+def _set_up(hosts: list[Machine]) -> str:
     """Run ``setup`` on each host, and return the scrape job."""
     first, *others = hosts
     output = typed(first, walkthrough.SETUP.strip())
-    keep("setup", output)
     for machine in others:
         shutil.copy(first.root / walkthrough.JOIN_FILE, machine.root / walkthrough.JOIN_FILE)
         typed(machine, "raft-exporter setup --join raft-exporter.join")

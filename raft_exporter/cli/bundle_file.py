@@ -12,7 +12,7 @@ import zlib
 from collections.abc import Collection, Iterable, Iterator, Mapping
 from contextlib import contextmanager, suppress
 from pathlib import Path, PurePosixPath
-from typing import BinaryIO, Final, NamedTuple
+from typing import IO, BinaryIO, Final, NamedTuple
 
 import msgspec
 from msgspec import Struct
@@ -72,8 +72,14 @@ class File(NamedTuple):
 
     def decoded[T](self, kind: type[T], source: object) -> T:
         """Return the decoded content of a JSON file. If it is invalid, StoreError names ``source``."""
-        try:
+        with self.decoding(source):
             return msgspec.json.decode(self.content.removeprefix(codecs.BOM_UTF8), type=kind)
+
+    @contextmanager
+    def decoding(self, source: object) -> Iterator[None]:
+        """Turn an error about the JSON in this file into a StoreError that names ``source``."""
+        try:
+            yield
         except (msgspec.DecodeError, UnicodeDecodeError, RecursionError) as error:
             raise _error(source, f"expected a valid {self.path}, got something else: {error}") from error
 
@@ -150,7 +156,8 @@ def _opened(path: Path) -> Iterator[BinaryIO]:
         raise StoreError(f"{path}: {system_reason(error)}") from error
 
 
-def _whole(file: BinaryIO, source: Path) -> bytes:
+def _whole(file: IO[bytes], source: Path) -> bytes:
+    """Read a file in pieces. A single read from an archive would need twice the memory."""
     content = io.BytesIO()
     while piece := file.read(_MIB):
         content.write(piece)
@@ -179,7 +186,7 @@ def _read(file: BinaryIO, source: Path, names: Collection[str]) -> Iterator[File
                 _check_limits(path, number, size, total)
                 _check_unpacked(archive.offset)
                 if path.name in names and entry.isfile() and (content := archive.extractfile(entry)):
-                    yield File(path, content.read(), float(entry.mtime))
+                    yield File(path, _whole(content, source), float(entry.mtime))
             # Reading up to the end verifies the checksum of a compressed file.
             while number and (rest := archive.fileobj.read(_MIB)):
                 _check_unpacked(archive.fileobj.tell())

@@ -9,14 +9,16 @@ import click
 from msgspec import Struct
 from msgspec.structs import replace
 
+from raft_exporter.cli.bundle_events import recent_events
 from raft_exporter.cli.bundle_file import CLUSTER, ERROR, EVENTS, HOST, INDEX, WRITES, Index, read
 from raft_exporter.cli.duration import Duration
 from raft_exporter.runtime.errors import StoreError
 from raft_exporter.runtime.text import one_line
 from raft_exporter.views import incident
-from raft_exporter.views.api_responses import Event, Events, WritePeriods
+from raft_exporter.views.api_responses import Event, WritePeriods
 from raft_exporter.views.api_types import ClusterView
 from raft_exporter.views.host_facts import HostFacts
+from raft_exporter.views.markdown import escaped
 from raft_exporter.views.times import local_time
 
 
@@ -49,7 +51,7 @@ def report(file: Path, seconds: float, *, all_events: bool) -> None:
     writes.json can have 64 MiB each, and 256 MiB together.
     """
     try:
-        bundle = _load(file)
+        bundle = _load(file, seconds)
         events = {each.name: each.events for each in bundle.sidecars if each.events is not None}
         health = [each.view.health for each in bundle.sidecars if each.view is not None]
         until = max([bundle.written_at, *(each[-1].at for each in events.values() if each)])
@@ -66,15 +68,15 @@ def report(file: Path, seconds: float, *, all_events: bool) -> None:
             hosts=hosts,
             all_events=all_events,
         )
-        if gaps := [f"- {incident.escaped(each)}\n" for each in _gaps(bundle, until - seconds)]:
+        if gaps := [f"- {escaped(each)}\n" for each in _gaps(bundle, until - seconds)]:
             text += f"\n## Not in this report\n\n{''.join(gaps)}"
     except MemoryError as error:
         raise StoreError(f"{file}: not enough memory to read it") from error
     click.echo(text, nl=False)
 
 
-def _load(file: Path) -> _Bundle:
-    """Read a bundle, even if its files were unpacked and packed again."""
+def _load(file: Path, seconds: float) -> _Bundle:
+    """Read what a report about the last ``seconds`` needs, even from a bundle that was packed again."""
     found: dict[PurePosixPath, _Sidecar] = {}
     member_names: dict[str, str] = {}
     index, changed_at, fault = None, 0.0, None
@@ -85,10 +87,7 @@ def _load(file: Path) -> _Bundle:
                 continue
             sidecar = found.setdefault(each.path.parent, _Sidecar(each.path.parent.name or "this-node"))
             if each.path.name == EVENTS:
-                # Drop the evidence of each event: it takes most of the memory, and the report does not show
-                # it.
-                entries = each.decoded(Events, file).entries
-                sidecar.events = tuple(replace(event, evidence={}) for event in entries)
+                sidecar.events = recent_events(each, seconds, file)
                 changed_at = max(changed_at, each.changed_at)
             elif each.path.name == WRITES:
                 sidecar.writes = each.decoded(WritePeriods, file)
@@ -104,6 +103,7 @@ def _load(file: Path) -> _Bundle:
         except StoreError as error:
             # Keep reading: the checksum at the end may show that the real cause is a damaged archive.
             fault = fault or error
+        del each  # free its content before the next file is read
     if fault is not None:
         raise fault
     if not (places := {folder.parent for folder, each in found.items() if each.events is not None}):

@@ -1,8 +1,8 @@
 """Writes the incident report as Markdown, from the event logs and write histories of all sidecars.
 
 ``raft-exporter report`` collects the input. ``timeline``, ``periods``, ``due_alerts`` and ``outages`` analyze
-it, and this module puts their results into words. In all of them, a "pause" is a time in which writes were
-blocked, or in which no sidecar saw a working leader.
+it. This module and ``incident_summary`` put their results into words. In all of them, a "pause" is a time in
+which writes were blocked, or in which no sidecar saw a working leader.
 """
 
 import re
@@ -13,14 +13,11 @@ from typing import Final
 
 from msgspec.structs import replace
 
-from raft_exporter.cluster.names import listed
 from raft_exporter.cluster.states import State
-from raft_exporter.health.checks import CHECKS, importance, past_summary
-from raft_exporter.health.checks.check import Severity
+from raft_exporter.health.checks import CHECKS
 from raft_exporter.health.checks.members import PEER_OFFLINE
 from raft_exporter.health.checks.node import NODE_ISOLATED, TEST_ALERT
 from raft_exporter.health.checks.quorum import QUORUM_AT_RISK
-from raft_exporter.health.checks.writes_unknown import WRITES_UNKNOWN
 from raft_exporter.health.history.write_periods import (
     MAX_GAP,
     SAMPLE_INTERVAL,
@@ -32,41 +29,45 @@ from raft_exporter.health.history.write_periods import (
     without,
 )
 from raft_exporter.health.write_sentences import in_timeline
-from raft_exporter.runtime.text import one_line
 from raft_exporter.storage.events import EntryKind
 from raft_exporter.views.api_responses import Event
 from raft_exporter.views.api_types import CheckView, HealthView
 from raft_exporter.views.due_alerts import DueAlert, due_alerts
 from raft_exporter.views.earlier_events import blocked
-from raft_exporter.views.host_facts import JUST_BEFORE, HostFacts, strongest
-from raft_exporter.views.outages import ReportedOutage, outages
+from raft_exporter.views.host_facts import HostFacts
+from raft_exporter.views.incident_summary import forced_stops, new_volumes, of_outages, other_problems
+from raft_exporter.views.markdown import escaped
+from raft_exporter.views.outages import outages
 from raft_exporter.views.partitions import without_majority
-from raft_exporter.views.periods import Period, active, merged, overlapping, pause_at
+from raft_exporter.views.periods import (
+    Period,
+    active,
+    lasted_text,
+    merged,
+    overlapping,
+    past_text,
+    pause_at,
+    summary_of,
+)
 from raft_exporter.views.problems import problem_texts
+from raft_exporter.views.repetitions import repetitions
 from raft_exporter.views.timeline import SAME, Moment, changes, timeline
 from raft_exporter.views.times import duration, local_time, short_time
 
 _CLOCK: Final = re.compile(r"\d\d:\d\d:\d\d")
+_ELECTION_TIME: Final = re.compile(r"(?<= is the new leader), after \S+ without one\Z")
 
-_SERIOUS: Final = {
-    check.name for check in CHECKS if check.meaning.lowers_tolerance or check.severity is Severity.CRITICAL
-}
 _NO_MAJORITY: Final = {
     NODE_ISOLATED.name,
     *(check.name for check in CHECKS if check.meaning.claims_no_majority),
 }
 
-_LONGEST: Final = 3
-"""How many of the longest outages the section "Impact" describes. It sums up the others in one line."""
 _ABSENCES: Final = {PEER_OFFLINE.name, QUORUM_AT_RISK.name}
 """The checks that only follow from a member's absence, as during each reboot."""
 _NOT_DUE: Final = (
     'For a row that begins with "problem", the sidecars opened no alert: it ended early, or another '
     "alert covered it."
 )
-
-_MARKUP: Final = re.compile(r"[\\`*~\[\]<&|]|(?<![^\W_])_|_(?![^\W_])")
-"""The characters that Markdown would treat as markup. An underscore inside a word is not markup."""
 
 
 def report(
@@ -110,16 +111,21 @@ def report(
     conclusions = [
         *_of_writes(found if writes else _after(start, found), until),
         *_of_alerts(alerts, pauses, until),
-        *_of_problems(silent, until),
     ]
     if all_events:
+        conclusions += (_of_problem([each], until) for each in silent)
         entries = [*map(_moment, moments), *((at, text, "") for at, text in conclusions)]
         cells = (_row(local_time(at), *texts) for at, *texts in sorted(entries, key=itemgetter(0)))
         history = _table(("time", "event", "reported by"), cells)
     else:
-        rows = (*changes(moments), *conclusions, *_restarts(events, pauses, since))
+        rows = (
+            *_counted(changes(moments)),
+            *conclusions,
+            *_of_problems(silent, until),
+            *_counted(_restarts(events, pauses, since)),
+        )
         history = _table(("time", "event"), _short_timeline(rows))
-    reported = outages(found, alerts)
+    reported, forced = outages(found, alerts), forced_stops(moments)
     starts = {
         reporter: [each for each in own if each.kind is EntryKind.STARTED] for reporter, own in events.items()
     }
@@ -128,9 +134,9 @@ def report(
         f"From {local_time(start)} to {local_time(until)}, as reported by the \n"
         f"sidecars of {', '.join(map(escaped, sorted(events)))}.",
         "## Impact",
-        _impact(reported, recent, hosts or {}, until, starts, has_history=bool(writes)),
-        *_new_volumes(starts, since),
-        *_other_problems(problems, reported[:_LONGEST], hosts or {}, until),
+        of_outages(reported, recent, hosts or {}, until, starts, forced=forced, has_history=bool(writes)),
+        *new_volumes(starts, since),
+        *other_problems(problems, alerts, reported, hosts or {}, until, forced=forced),
         *_what_to_do(checks),
         "## Timeline",
         history,
@@ -188,154 +194,10 @@ def _dated(period: Period, pauses: Sequence[Span]) -> Period:
     return replace(period, began=max(period.began, first[0] - MAX_GAP))
 
 
-def _impact(
-    found: Sequence[ReportedOutage],
-    problems: Sequence[Period],
-    hosts: Mapping[str, HostFacts | None],
-    until: float,
-    starts: Mapping[str, Sequence[Event]],
-    *,
-    has_history: bool,
-) -> str:
-    """Return the duration, the cause and the pages of the longest outages, as a list.
-
-    ``starts`` has the starts of each sidecar.
-    """
-    lines = []
-    for outage in found[:_LONGEST]:
-        start, end = outage.span
-        causes = _possible_causes(problems, start, end)
-        lines.append(f"- {outage.sentence(until)}")
-        if causes or outage.pages or _has_facts(hosts, start, end):
-            lines.append(f"  - Cause: {escaped(_cause(causes)) if causes else 'The sidecars saw none.'}")
-            lines += _of_hosts(hosts, start, end)
-        lines += [
-            f"  - Due to page after {duration(max(page.at - start, 0.0))}: {page.check.alert}."
-            for page in outage.pages
-        ] or [f"  - {_without_page(starts, start, end)}"]
-    if rest := found[_LONGEST:]:
-        seconds = sum(each.seconds for each in rest)
-        lines.append(f"- The other interruptions took up to {duration(seconds)}. The timeline lists them.")
-    if has_history:
-        when = "At all other times" if lines else "At all times"
-        lines.append(
-            f"- {when}, a leader had a working majority. The sidecars can miss a pause of a few seconds."
-        )
-    return "\n".join(lines) or "The sidecars have no evidence about the writes."
-
-
-def _without_page(starts: Mapping[str, Sequence[Event]], start: float, end: float) -> str:
-    """Return the sentence for an outage without a recorded page. Prometheus can page without a sidecar."""
-    if all(any(start - MAX_GAP <= each.at <= end + SAME for each in own) for own in starts.values()):
-        return "Each sidecar started in that time, so this report can't tell whether it paged."
-    return "No alert about it was due to page."
-
-
-def _new_volumes(starts: Mapping[str, Sequence[Event]], since: float) -> Iterator[str]:
-    """Yield a paragraph about the new pods whose sidecars have no earlier event."""
-    first = {name: each.at for name, own in starts.items() for each in own if each.new_pod and each.id == 1}
-    if new := {name: at for name, at in first.items() if at >= since}:
-        yield (
-            "These pods started without an earlier record. "
-            "Each got a new volume then, unless its sidecar was new, or has no database:"
-        )
-        yield "\n".join(f"- {escaped(name)}, at {local_time(at)}" for name, at in sorted(new.items()))
-    if new and new.keys() == starts.keys():
-        yield f"This report can't show an outage or a loss of data before {local_time(min(new.values()))}."
-
-
-def _other_problems(
-    problems: Sequence[Period],
-    described: Sequence[ReportedOutage],
-    hosts: Mapping[str, HostFacts | None],
-    until: float,
-) -> Iterator[str]:
-    """Yield a list of the problems that began apart from the ``described`` outages, and that have facts.
-
-    Those with an alert come first, and then the latest. A problem of one member gets only its host's facts.
-    """
-    spans = [each.span for each in described]
-    lines = []
-    for problem in sorted(problems, key=lambda each: (each.alerted is None, -each.began)):
-        began, ended = problem.began, problem.span[1]
-        is_described = any(start - SAME <= began <= end for start, end in spans)
-        member = problem.raised.name or problem.raised.peer or ""
-        involved = {member: hosts[member]} if member in hosts else hosts
-        # A ticket can be open for days. The facts of a later incident are not its cause.
-        last = min([ended, *(max(began, start - JUST_BEFORE) for start, _ in spans if start > began)])
-        if problem.raised.check == TEST_ALERT.name or is_described or not _has_facts(involved, began, last):
-            continue
-        spans.append((began, ended))
-        lines.append(
-            f"- A problem began at {local_time(began)}, and lasted for {_lasted(began, ended, until)}."
-        )
-        lines.append(f"  - Cause: {escaped(_summary(problem, until))}")
-        lines += _of_hosts(involved, began, last)
-        if len(spans) == len(described) + _LONGEST:
-            break
-    if lines:
-        yield "\n".join(["Other problems:", "", *lines])
-
-
-def _has_facts(hosts: Mapping[str, HostFacts | None], start: float, end: float) -> bool:
-    return any(host and strongest(host.facts, start, end) for host in hosts.values())
-
-
-def _of_hosts(hosts: Mapping[str, HostFacts | None], start: float, end: float) -> list[str]:
-    """Return the items below "Cause": the facts about each host, and the hosts for which they are missing."""
-    lines = []
-    for name, host in sorted((name, host) for name, host in hosts.items() if host):
-        facts = strongest(host.facts, start, end)
-        lines += [f"On {name}, at {short_time(each.first)}: {each.words}" for each in facts]
-        if host.log_since is None or host.log_since > start:
-            lines.append(f"On {name}, bundle could not read the server log of that time.")
-        elif not facts:
-            lines.append(f"On {name}, bundle found no exit, known error or change.")
-    if lacking := sorted(name for name, host in hosts.items() if host is None):
-        lines.append(
-            f"The bundle has no facts about {listed(lacking)}. For those of a host, run raft-exporter bundle "
-            "there as root."
-        )
-    return [f"    - {escaped(line)}" for line in lines]
-
-
-def _possible_causes(problems: Sequence[Period], start: float, end: float) -> list[Period]:
-    """Return the serious problems during an outage, without those that were open long before it.
-
-    It is enough that one sidecar had a problem long before, because another one may have started later.
-    """
-    during = [each for each in problems if each.began <= end and start <= each.span[1]]
-    old = {(each.raised.check, each.raised.peer) for each in during if each.began < start - JUST_BEFORE}
-    serious = (each for each in during if each.raised.check in _SERIOUS)
-    return [each for each in serious if (each.raised.check, each.raised.peer) not in old]
-
-
-def _cause(problems: Sequence[Period]) -> str:
-    """Return the summary of the worst of these problems.
-
-    If the first problem was raised much earlier than the worst one, the text begins with the summary of that
-    first problem.
-    """
-    events = [period.raised for period in problems]
-    # Prefer confirmed problems to suspected ones, because any sidecar that is cut off suspects a lost quorum.
-    # ``writes_unknown`` is never confirmed, and still says more about an outage than a ticket does.
-    confirmed = [
-        each for each in events if each.blocks_writes is not None or each.check == WRITES_UNKNOWN.name
-    ] or events
-    first = min(confirmed, key=attrgetter("at"))
-    worst = min(confirmed, key=lambda event: (importance((event.check or "", "")), event.at))
-    shown = (first, worst) if worst.at - first.at > SAME else (worst,)
-    return " Later: ".join(event.summary or event.text for event in shown)
-
-
 def _moment(moment: Moment) -> tuple[float, str, str]:
     first = moment.event.at
     reporters = (f"{reporter} +{at - first:.1f} s" for reporter, at in moment.reported.items())
     return first, moment.event.text, ", ".join(reporters)
-
-
-def _lasted(start: float, end: float, until: float) -> str:
-    return f"{duration(end - start)}{', still active' if end == until else ''}"
 
 
 def _still_active(health: Iterable[HealthView]) -> tuple[CheckView, ...]:
@@ -373,15 +235,6 @@ def _unexplained(problems: Sequence[Period], moments: Sequence[Moment]) -> list[
     return [each for each in problems if each.raised.check not in _ABSENCES or not is_shown(each)]
 
 
-def _summary(period: Period, until: float) -> str:
-    return period.raised.summary or (period.raised.text if period.span[1] == until else _past(period))
-
-
-def _past(period: Period) -> str:
-    raised = period.raised
-    return past_summary(raised.check or "", raised.name or raised.peer or "") or raised.text
-
-
 def _short_timeline(rows: Iterable[tuple[float, str]]) -> Iterator[str]:
     """Yield the timeline's table rows in order. Only the first row of a day has the date and UTC offset."""
     last_day = None
@@ -404,10 +257,10 @@ def _of_writes(found: Impact, until: float) -> Iterator[tuple[float, str]]:
     samples. Its end gets one only if it is longer than an ordinary election.
     """
     for start, end in found.blocked:
-        yield start, in_timeline(False, _lasted(start, end, until))
+        yield start, in_timeline(False, lasted_text(start, end, until))
     for start, end in found.unknown:
         if end - start > MAX_GAP:
-            yield start, in_timeline(None, _lasted(start, end, until))
+            yield start, in_timeline(None, lasted_text(start, end, until))
     for start, end in union([*found.blocked, *found.unknown]):
         is_blocked = bool(overlapping(found.blocked, start, end))
         if (is_blocked or end - start > SAME) and end < until - MAX_GAP:
@@ -445,7 +298,7 @@ def _of_alerts(
             began, end = min(began, pause[0]), max(end, pause[1])
         kind = "test" if alert.check is TEST_ALERT else "page" if alert.pages else "ticket"
         due = f"{kind} due after {duration(alert.at - began)}"
-        told = alert.record.alert.title if alert.record and alert.is_further else _summary(first, until)
+        told = alert.record.alert.title if alert.record and alert.is_further else summary_of(first, until)
         yield alert.at, f"{due}: {told} ({alert.check.alert})"
         # A node's isolation gets no "solved" entry here, because its end has an entry of its own in the
         # timeline.
@@ -455,17 +308,43 @@ def _of_alerts(
             and end < until
             and last.raised.check != NODE_ISOLATED.name
         ):
-            yield end, f"solved after {duration(end - began)}: {_past(last)}"
+            yield end, f"solved after {duration(end - began)}: {past_text(last)}"
 
 
 def _of_problems(problems: Sequence[Period], until: float) -> Iterator[tuple[float, str]]:
-    """Yield the timeline's entry for each problem without an alert.
+    """Yield the timeline's entries for the problems without an alert. One that repeats has one entry.
 
     In a bundle of version 0.5.0, these are all problems, because its events do not say when one alerted.
     """
-    for period in problems:
-        lasted = _lasted(period.began, period.span[1], until)
-        yield period.began, f"problem for {lasted}: {_summary(period, until)} ({period.raised.check})"
+
+    def kind(period: Period) -> object:
+        return period.raised.check, summary_of(period, until), period.span[1] == until
+
+    return (_of_problem(same, until) for same in repetitions(problems, attrgetter("began"), kind))
+
+
+def _of_problem(same: Sequence[Period], until: float) -> tuple[float, str]:
+    first, longest = same[0], max(same, key=lambda period: period.span[1] - period.began)
+    lasted = lasted_text(longest.began, longest.span[1], until)
+    what = f"{summary_of(first, until)} ({first.raised.check})"
+    if len(same) == 1:
+        return first.began, f"problem for {lasted}: {what}"
+    return first.began, f"problem for up to {lasted}: {what} {_times(len(same), same[-1].began)}"
+
+
+def _counted(rows: Iterable[tuple[float, str]]) -> Iterator[tuple[float, str]]:
+    """Yield the entries of the timeline. One that repeats stands at its first time, with a count."""
+
+    def kind(row: tuple[float, str]) -> str:
+        return _ELECTION_TIME.sub("", row[1])
+
+    for same in repetitions(rows, itemgetter(0), kind):
+        first, last = same[0], same[-1]
+        yield first if len(same) == 1 else (first[0], f"{kind(first)} {_times(len(same), last[0])}")
+
+
+def _times(count: int, last: float) -> str:
+    return f"({count} times, last at {short_time(last)})"
 
 
 def _table(titles: Sequence[str], rows: Iterable[str]) -> str:
@@ -475,8 +354,3 @@ def _table(titles: Sequence[str], rows: Iterable[str]) -> str:
 
 def _row(*cells: str) -> str:
     return f"| {' | '.join(map(escaped, cells))} |"
-
-
-def escaped(text: str) -> str:
-    """Return Markdown that shows this text, without HTML, images and links."""
-    return _MARKUP.sub(r"\\\g<0>", one_line(text))

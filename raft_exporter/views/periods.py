@@ -12,11 +12,13 @@ from typing import NamedTuple
 from msgspec import Struct
 from msgspec.structs import replace
 
+from raft_exporter.health.checks import past_summary
 from raft_exporter.health.history.write_periods import Span
 from raft_exporter.health.problems.problem import OpenedAlert
 from raft_exporter.storage.events import EntryKind
 from raft_exporter.views.api_responses import Event
 from raft_exporter.views.api_types import CheckView
+from raft_exporter.views.times import duration
 
 
 class DatedAlert(NamedTuple):
@@ -141,3 +143,19 @@ def _each_once(alerts: Iterable[DatedAlert]) -> tuple[DatedAlert, ...]:
     for each in sorted(alerts, key=attrgetter("at")):
         first.setdefault(each.labels, each)
     return tuple(first.values())
+
+
+def lasted_text(start: float, end: float, until: float) -> str:
+    """Return the duration of something in a report that ends at ``until``."""
+    return f"{duration(end - start)}{', still active' if end == until else ''}"
+
+
+def summary_of(period: Period, until: float) -> str:
+    """Return what was wrong in a period, in a report that ends at ``until``."""
+    return period.raised.summary or (period.raised.text if period.span[1] == until else past_text(period))
+
+
+def past_text(period: Period) -> str:
+    """Return what was wrong in a period, in the past tense."""
+    raised = period.raised
+    return past_summary(raised.check or "", raised.name or raised.peer or "") or raised.text

@@ -1,11 +1,13 @@
 """Merges the event logs of all sidecars into one timeline, and picks the changes that matter to a reader."""
 
+from collections import defaultdict, deque
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import Final
 
 from msgspec import Struct
 from msgspec.structs import replace
 
+from raft_exporter.cluster.held_stops import is_forced_stop
 from raft_exporter.cluster.names import listed
 from raft_exporter.cluster.states import Reason, State
 from raft_exporter.storage.events import EntryKind
@@ -15,6 +17,8 @@ from raft_exporter.views.wording import sentence
 SAME: Final = 15.0
 """Seconds within which equal events from different sidecars count as the same event."""
 
+_MOST_CANDIDATES: Final = 200
+"""With how many equal events an event is compared. It limits the time that a flood of events takes."""
 _SETTLED: Final = {State.ONLINE, State.OFFLINE, State.STALLED, State.ASYMMETRIC}
 _CHECKS: Final = {EntryKind.CHECK_RAISED, EntryKind.CHECK_CLEARED}
 
@@ -24,14 +28,6 @@ class Moment(Struct):
 
     event: Event
     reported: dict[str, float]
-
-    def same(self, other: Event, reporter: str) -> bool:
-        """Return whether ``other``, an event from the sidecar ``reporter``, is this same event."""
-        return (
-            reporter not in self.reported
-            and other.at - self.event.at < SAME
-            and _facts(other) == _facts(self.event)
-        )
 
 
 def _facts(event: Event) -> tuple[object, ...]:
@@ -54,12 +50,17 @@ def timeline(events: Mapping[str, Sequence[Event]], since: float) -> list[Moment
         key=lambda item: item[0].at,
     )
     moments: list[Moment] = []
+    recent: dict[object, deque[Moment]] = defaultdict(lambda: deque(maxlen=_MOST_CANDIDATES))
     for event, reporter in ordered:
+        equal = recent[_facts(event)]
+        while equal and event.at - equal[-1].event.at >= SAME:
+            equal.pop()
+        earlier = next((moment for moment in equal if reporter not in moment.reported), None)
         # An event about the sidecar itself, such as its start, is never merged with another one.
         about_itself = event.kind not in _CHECKS and event.peer is None
-        earlier = next((moment for moment in reversed(moments[-200:]) if moment.same(event, reporter)), None)
         if earlier is None or about_itself:
             moments.append(Moment(event, {reporter: event.at}))
+            equal.appendleft(moments[-1])
         else:
             earlier.reported[reporter] = event.at
     return moments
@@ -79,6 +80,8 @@ def changes(moments: Iterable[Moment]) -> Iterator[tuple[float, str]]:
             if peer != leader:
                 yield event.at, event.text
             leader = peer
+        elif event.override and event.kind is EntryKind.OVERRIDE_CLEARED and is_forced_stop(event.override):
+            yield event.at, sentence(event)  # the text of 0.11.0 does not say that the stop was forced
         elif event.override or event.address or event.kind is EntryKind.OVERRIDE_SET:
             yield event.at, event.text
         elif event.kind is EntryKind.REJOINED:

@@ -1,0 +1,5 @@
+"""``python -m bench.commands``."""
+
+from bench.commands.command import main
+
+main()
