@@ -85,12 +85,20 @@ class _MemberLog(Struct, rename={"peer": "id", "last_log_index": "index", "age":
     age: Age
 
 
-class _Node(Struct):
-    id: Id
+class _Node(
+    Struct,
+    rename={
+        "reporter": "id",
+        "heartbeat_timeout": "heartbeat_timeout_seconds",
+        "leaderless_for": "leaderless_seconds",
+    },
+):
+    # The fields must have the same names as in Report, because the two are converted by name.
+    reporter: Id
     address: str = ""
     isolated: bool = False
     installing_snapshot: bool = False
-    heartbeat_timeout_seconds: Annotated[float, Meta(gt=0, le=600)] | None = None
+    heartbeat_timeout: Annotated[float, Meta(gt=0, le=600)] | None = None
     leads: bool = False
     follows: bool = False
     has_leader: bool = False
@@ -101,7 +109,7 @@ class _Node(Struct):
     leader: Address = ""
     commit_seconds: Age | None = None
     server_version: str = ""
-    leaderless_seconds: Age | None = None
+    leaderless_for: Age | None = None
     """The seconds since the node last had a leader."""
     starting: bool = False
     """The server has not finished starting."""
@@ -268,25 +276,7 @@ def encode(
     members = [_Member(**asdict(member)) for member in report.members if is_text(member.peer, MAX_ID)]
     document = ReportDocument(
         version=VERSION,
-        node=_Node(
-            id=report.reporter,
-            address=report.address,
-            isolated=report.isolated,
-            installing_snapshot=report.installing_snapshot,
-            heartbeat_timeout_seconds=report.heartbeat_timeout,
-            leads=report.leads,
-            has_leader=report.has_leader,
-            sealed=report.sealed,
-            api_down=report.api_down,
-            starting=report.starting,
-            follows=report.follows,
-            log=None if report.log is None else _Log(**asdict(report.log)),
-            cluster_id=report.cluster_id,
-            leader=report.leader,
-            commit_seconds=report.commit_seconds,
-            server_version=report.server_version,
-            leaderless_seconds=report.leaderless_for,
-        ),
+        node=_encode_node(report),
         configuration=_encode_configuration(report.configuration),
         members=members[:MAX_ENTRIES],
         observations=report.observations and within_limits(report.observations),
@@ -335,32 +325,16 @@ def decode(body: bytes, wall: float, token: Secret | None = None, *, proved: boo
         raise ReportError("malformed", f"expected a sidecar's report, got something else: {error}") from error
     node, configuration = document.node, _decode_configuration(document.configuration)
     members = tuple(ReportedMember(**asdict(member)) for member in document.members)
-    _check_ids(node.id)
+    _check_ids(node.reporter)
     _check_ids(*(member.peer for member in members))
     overrides = [] if token is None else _overrides(document, wall, token, proved=proved)
     muted = document.muted or ([] if any(overrides) else document.muted_if_refused)
     report = Report(
-        reporter=node.id,
+        **_decode_node(node),
         members=members,
-        isolated=node.isolated,
-        installing_snapshot=node.installing_snapshot,
-        heartbeat_timeout=node.heartbeat_timeout_seconds,
         configuration=configuration,
         observations=_decode_observations(document, proved=proved),
-        leads=node.leads,
-        has_leader=node.has_leader,
-        sealed=node.sealed,
-        api_down=node.api_down,
-        starting=node.starting,
-        follows=node.follows,
-        log=None if node.log is None else ReportedLog(**asdict(node.log)),
         muted=tuple((row.id, row.seconds) for row in muted),
-        address=node.address[:MAX_ADDRESS],
-        cluster_id=node.cluster_id,
-        leader=node.leader,
-        commit_seconds=node.commit_seconds,
-        server_version=version_or_empty(node.server_version),
-        leaderless_for=node.leaderless_seconds,
         host_names=tuple(
             (peer, name)
             for peer, name in document.host_names.items()
@@ -377,6 +351,21 @@ def decode(body: bytes, wall: float, token: Secret | None = None, *, proved: boo
         refused=overrides.count(None),
         fresh=proved,
     )
+
+
+def _encode_node(report: Report) -> _Node:
+    values = {name: getattr(report, name) for name in _Node.__struct_fields__}
+    values["log"] = report.log and _Log(**asdict(report.log))
+    return _Node(**values)
+
+
+def _decode_node(node: _Node) -> dict[str, Any]:
+    """Return the fields of a ``Report`` that are about the reporter's node."""
+    return asdict(node) | {
+        "log": node.log and ReportedLog(**asdict(node.log)),
+        "address": node.address[:MAX_ADDRESS],
+        "server_version": version_or_empty(node.server_version),
+    }
 
 
 def _on_wire(value: Any) -> Any:
@@ -420,7 +409,7 @@ def _decode_observations(document: ReportDocument, *, proved: bool) -> LogExcerp
     """Return the log of a report. Any program at a member's address could invent what it passes on."""
     if document.observations is None:
         return None
-    excerpt = document.observations if proved else only_of(document.observations, {document.node.id})
+    excerpt = document.observations if proved else only_of(document.observations, {document.node.reporter})
     if not is_valid(excerpt):
         raise ReportError("malformed", "expected observations with valid ids, in the order of their times")
     return excerpt
