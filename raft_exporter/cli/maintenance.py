@@ -80,7 +80,7 @@ def start(
     MEMBER is its id, name, address or host. Default: the server of this sidecar. The sidecars of most voters
     reserve the restart for one member at a time. The maintenance ends by itself when the member has restarted
     and caught up. The exit code is 1 if it was not safe and reserved in time. If the member already has a
-    longer override, that override stays as it is.
+    longer maintenance or override, that one stays.
     """
     if not member:
         sidecars.forget_spare_urls()

@@ -167,7 +167,8 @@ def list_overrides(client: SidecarClient, as_json: bool) -> None:
         Terminal().print(_table(client, answer.overrides + answer.elsewhere))
         for mute in answer.elsewhere:
             holder, member = client.name_of(mute.node), client.name_of(mute.peer)
-            show(f"Only the sidecar of {holder} can clear the override of {member}: {_SHARE}")
+            action = "end the maintenance" if mute.until_online else "clear the override"
+            show(f"Only the sidecar of {holder} can {action} of {member}: {_SHARE}")
 
 
 def _table(client: SidecarClient, overrides: tuple[ActiveOverride, ...]) -> Table:
@@ -175,5 +176,6 @@ def _table(client: SidecarClient, overrides: tuple[ActiveOverride, ...]) -> Tabl
     table.columns[2].justify = "right"
     for each in overrides:
         remaining, until = duration(each.expires_in_seconds), local_time(each.expires_at)
-        table.add_row(client.name_of(each.peer), each.state, remaining, until, each.author, each.reason)
+        state = "maintenance" if each.until_online else each.state
+        table.add_row(client.name_of(each.peer), state, remaining, until, each.author, each.reason)
     return table

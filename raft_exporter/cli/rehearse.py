@@ -57,7 +57,7 @@ _FILE: Final = click.Path(path_type=Path)
 @click.option(
     "--file", type=_FILE, help="Read a file from --export, or a bundle, instead of querying the sidecar."
 )
-@click.option("--store", type=_FILE, help="Read the evidence that version 0.1.0 left in this database.")
+@click.option("--store", type=_FILE, help="Read the evidence from a database that has it.")
 @click.option("--since", type=Duration(minimum=0), help="Show only the end of the evidence, such as 5m.")
 @click.option(
     "--set",

@@ -5,11 +5,12 @@ import json
 import pytest
 from requests import ConnectTimeout
 
+from raft_exporter.runtime.secret import Secret
 from raft_exporter.views.times import local_time
-from raft_exporter.web.client import SidecarClient
+from raft_exporter.web.client import Credentials, SidecarClient
 from tests.cli.commands import API, URL, answer, failure, printed, run
 from tests.cli.conftest import AT
-from tests.web.fake_sidecar import cluster, member
+from tests.web.fake_sidecar import TOKEN, cluster, member
 
 SET = ("override", "set", "n2", "offline", "--reason", "disk swap")
 STANDING = {
@@ -128,3 +129,10 @@ def test_a_wrong_clock_is_named_if_another_sidecar_lacks_the_override(requests_m
 def test_under_sudo_the_author_is_the_user_who_ran_it(sidecar):
     assert " by ann: " in run(*SET, SUDO_USER="ann", LOGNAME="root").stdout
     assert " by bob: " in run(*SET, "--author", "bob", SUDO_USER="ann").stdout
+
+
+def test_the_list_calls_a_maintenance_by_its_name(sidecar):
+    SidecarClient(sidecar.url, Credentials(Secret(TOKEN))).set_override(
+        "n2", "ignore", 60.0, "ann", "reboot", until_online=True
+    )
+    assert printed("override", "list").splitlines()[1].split()[:2] == ["n2", "maintenance"]

@@ -79,7 +79,7 @@ def configuration_text(
         *(["    tls:", *tls] if tls else []),
         "web:",
         f'  listen: [":{port}"] # for Prometheus and the other sidecars',
-        *_key("  token_file", file(WEB_TOKEN), "with it, each host can end a maintenance"),
+        *_key("  token_file", file(WEB_TOKEN), "the operators' token, which allows all changes"),
         *_key("  config_file", web_file, "TLS and the password"),
         "reports:",
         *_key("  url", others if web_file or port != USUAL_PORTS[0] else None, "the other sidecars"),
