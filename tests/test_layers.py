@@ -140,7 +140,13 @@ def test_in_the_first_steps_few_modules_read_the_cluster_state(folder, readers) 
 @pytest.mark.parametrize("part", DECIDING)
 def test_a_deciding_layer_does_not_read_the_state_of_its_own_sidecar(part) -> None:
     paths = [path for path in CORE if f"{name_of(path)}.".startswith(f"raft_exporter.health.{part}.")]
-    local = {"cluster.state", "cluster.member", "health.inputs.sidecar_status", "health.history.trends"}
+    local = {
+        "cluster.state",
+        "cluster.knowledge",
+        "cluster.member",
+        "health.inputs.sidecar_status",
+        "health.history.trends",
+    }
     assert paths
     assert not {module.removeprefix("raft_exporter.") for path in paths for module in imports(path)} & local
 

@@ -7,8 +7,9 @@ them into one :class:`Leadership`, so that all checks, views and commands use th
 from msgspec import Struct
 
 from raft_exporter.cluster.evidence import Role
+from raft_exporter.cluster.knowledge import TELEMETRY_GAP
 from raft_exporter.cluster.node import LATE_VALID
-from raft_exporter.cluster.state import TELEMETRY_GAP, ClusterState
+from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import NEVER, State
 
 

@@ -10,8 +10,9 @@ its last figures, whereas a running member loses those whose source has stopped.
 from typing import Final
 
 from raft_exporter.cluster.evidence import ProbeKind, Role
+from raft_exporter.cluster.knowledge import TELEMETRY_GAP
 from raft_exporter.cluster.member import Member, age
-from raft_exporter.cluster.state import TELEMETRY_GAP, ClusterState
+from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import NEVER
 
 _LOG_GAP: Final = 15.0
