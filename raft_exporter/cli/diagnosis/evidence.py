@@ -19,7 +19,7 @@ from raft_exporter.cli.diagnosis.log_lines import ProblemTimes, ServerLog
 from raft_exporter.cli.diagnosis.log_section import Fits, essential_lines, log_section
 from raft_exporter.cli.diagnosis.phrases import NO_DATA
 from raft_exporter.cli.diagnosis.process_lines import IN_A_POD, lines_without_problem, process_lines
-from raft_exporter.cli.diagnosis.quotes import Quote, Situation, quotes_of
+from raft_exporter.cli.diagnosis.quotes import Quote, ServerSituation, quotes_of
 from raft_exporter.cli.diagnosis.restarts import EXITED, STARTED
 from raft_exporter.cli.diagnosis.screen import FEWEST_FOR_LOG
 from raft_exporter.cli.diagnosis.service import HostService
@@ -202,7 +202,7 @@ class Diagnosis:
         has_exited = self._is_troubled and not (self.service.process or answers)
         runs = [each for each in self._of_host if each.text.startswith((STARTED, EXITED))]
         ended = (each for each in context.events or () if each.kind is EntryKind.CHECK_CLEARED)
-        situation = Situation(
+        situation = ServerSituation(
             self._now,
             self.times.began or self._since,
             is_troubled=self._is_troubled,

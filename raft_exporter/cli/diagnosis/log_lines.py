@@ -38,6 +38,8 @@ _CONTINUATION: Final = re.compile(r"\s*\||\s*\w+=$|\s+\w+=")
 
 hclog prints a value with line breaks on such lines, and also each field that follows that value.
 """
+_DATED: Final = re.compile(r".{,20}\d{4}[-/]\d\d[-/]\d\d")
+"""Matches a line of any logger, such as rqlite's "[store] 2027/01/10 13:28:22 ..."."""
 _ERROR: Final = re.compile(r"\[(ERROR|ERR|FATAL)\]|\blevel=(error|fatal)", re.IGNORECASE)
 _WARNING: Final = re.compile(r"\[WARN(ING)?\]|\blevel=warn", re.IGNORECASE)
 OF_SIDECAR: Final = re.compile(
@@ -265,6 +267,6 @@ def _continues(message: Line, line: Line) -> bool:
     """Return whether a line is a part of the message before it. A plain error can be a whole paragraph."""
     if not PLAIN_ERROR.match(message.text):
         return bool(_CONTINUATION.match(line.text) and TIME.match(message.text))
-    is_new = TIME.match(line.text) or CRASH.match(line.text) or line.text.startswith("==>") or level(line)
+    is_new = _DATED.match(line.text) or CRASH.match(line.text) or line.text.startswith("==>") or level(line)
     is_repetition = line.text.strip() and message.text.startswith(line.text.strip())
     return not (is_new or is_repetition) and line.pid == message.pid and line.at <= message.at + 1

@@ -44,7 +44,7 @@ class Quote(NamedTuple):
         return " ".join(self.line.text[time.end() if time else 0 :].split())
 
 
-class Situation(NamedTuple):
+class ServerSituation(NamedTuple):
     """What ``doctor`` knows besides the log. All times are Unix times."""
 
     now: float
@@ -61,7 +61,7 @@ class Situation(NamedTuple):
     """The names and addresses of the other members that are down."""
 
 
-def quotes_of(excerpt: Excerpt, situation: Situation) -> list[Quote]:
+def quotes_of(excerpt: Excerpt, situation: ServerSituation) -> list[Quote]:
     """Return at most two errors, the one that most likely names the cause first."""
     messages = excerpt.messages
     run = _last_run(messages)
@@ -103,7 +103,7 @@ def _last_run(messages: Sequence[Line]) -> Sequence[Line]:
     return messages
 
 
-def _final_error(excerpt: Excerpt, run: Sequence[Line], situation: Situation) -> Quote | None:
+def _final_error(excerpt: Excerpt, run: Sequence[Line], situation: ServerSituation) -> Quote | None:
     """Return the last panic, failed start or reason for a seal, unless it belongs to an earlier incident."""
     messages = excerpt.messages
     ends = [line for line in excerpt.before_seal[-1:] if ERROR_FIELD.search(line.text)]
@@ -127,7 +127,7 @@ def _is_final(line: Line) -> bool:
     return bool(CRASH.match(line.text) or PLAIN_ERROR.match(line.text))
 
 
-def _new_errors(messages: Sequence[Line], run: Sequence[Line], situation: Situation) -> list[Quote]:
+def _new_errors(messages: Sequence[Line], run: Sequence[Line], situation: ServerSituation) -> list[Quote]:
     """Return the errors and warnings that the healthy server did not log, and that still matter.
 
     An error matters while it repeats. So does the newest one, if the server has exited after it, or has
@@ -174,7 +174,7 @@ def _outside_teardown(messages: Sequence[Line]) -> Iterator[Line]:
             yield line
 
 
-def _was_healthy(at: float, situation: Situation) -> bool:
+def _was_healthy(at: float, situation: ServerSituation) -> bool:
     problems = (*situation.earlier_problems, (situation.began, inf))
     return not any(start - JUST_BEFORE <= at <= end for start, end in problems)
 

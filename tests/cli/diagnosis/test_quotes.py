@@ -4,7 +4,7 @@ from datetime import UTC, datetime
 
 import pytest
 
-from raft_exporter.cli.diagnosis.quotes import Situation, quotes_of
+from raft_exporter.cli.diagnosis.quotes import ServerSituation, quotes_of
 from tests.cli.diagnosis.logs import SEALED, excerpt, real_log
 from tests.cluster.story import examples
 
@@ -28,7 +28,7 @@ def quoted(script, now=100, **situation):
         else text
         for each, text in sorted(script, key=lambda each: each[0])
     )
-    quotes = quotes_of(excerpt(lines), Situation(BEGAN + now, BEGAN, **situation))
+    quotes = quotes_of(excerpt(lines), ServerSituation(BEGAN + now, BEGAN, **situation))
     return [(each.line.text.partition("Z ")[2] or each.line.text, each.times) for each in quotes]
 
 
@@ -125,7 +125,7 @@ def test_any_last_words_are_an_error_if_systemd_reports_a_failure(has_failed):
 
 def test_a_server_that_sealed_itself_has_the_reason_and_no_error_of_the_teardown():
     found = excerpt(SEALED)
-    quotes = quotes_of(found, Situation(found.written_at + 100, found.written_at))
+    quotes = quotes_of(found, ServerSituation(found.written_at + 100, found.written_at))
     assert [each.line.text for each in quotes] == [SEALED[2]]
 
 
@@ -147,3 +147,9 @@ def test_a_server_that_sealed_itself_has_the_reason_and_no_error_of_the_teardown
 def test_a_phrase_counts_only_as_an_error(lines, phrases):
     found = excerpt(["2027-01-10T13:00:00.000Z [INFO] up", *lines])
     assert [each.text for each in found.phrases] == phrases
+
+
+@pytest.mark.parametrize("following", ["[store] 2027/01/10 13:28:22 closed", 'time="2027-01-10" msg=closed'])
+def test_a_plain_error_ends_at_the_next_line_of_a_logger(following):
+    found = excerpt(["Error: can't open", "the store", following])
+    assert [each.text for each in found.messages] == ["Error: can't open the store", following]
