@@ -44,7 +44,7 @@ def overview() -> Built:
         Words(
             "Members",
             "State: the worst that an informed sidecar detects. Role: what the node reports. Lag: log "
-            "entries that the leader has and the member lacks. Maintenance: an override mutes its alerts. "
+            "entries that the leader has and the member lacks. Maintenance: its alerts are muted. "
             "Versions appear while they differ.",
             _NO_SIDECAR,
         ),

@@ -30,7 +30,7 @@ def selections(targets):
 
 
 def test_each_test_runs_in_exactly_one_tier(pytestconfig):
-    each_change = re.findall(r"(?m)^make (test\S*)$", (ROOT / ".ci/run").read_text())
+    each_change = re.findall(r"(?m)^make (test\S*)", (ROOT / ".ci/run").read_text())
     others = [[f"test-{part}" for part in parts if part not in REPEATS] for parts in TIERS.values()]
     commands = [selections(targets) for targets in (each_change, *others)]
     counts = {
