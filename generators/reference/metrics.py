@@ -28,6 +28,7 @@ _OF_SIDECAR: Final = ("raft_exporter_", "raft_health_check", "raft_peer_override
 _ON_ALL_SYSTEMS: Final = {
     "raft_up",
     "raft_cluster_alone",
+    "raft_cluster_away",
     "raft_cluster_repair",
     "raft_cluster_empty",
     "raft_cluster_acceptance",
@@ -113,6 +114,7 @@ _FOR_RULES: Final = (
     metrics.REPAIR,
     metrics.WITNESS,
     metrics.PEER,
+    metrics.AWAY,
     metrics.LEADER_TERM,
     metrics.SHARE,
     metrics.PEER_NAME,

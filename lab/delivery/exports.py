@@ -1,6 +1,7 @@
 """What leaves a sidecar: its series, and its direct alerts."""
 
 from collections import defaultdict
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from datetime import datetime
 from typing import Final, NamedTuple
@@ -9,6 +10,7 @@ from raft_exporter.cluster.state import ClusterState
 from raft_exporter.health.checks import BY_NAME
 from raft_exporter.health.pipeline import HealthChecks
 from raft_exporter.views import metrics
+from raft_exporter.views.text_format import Sample
 from raft_exporter.views.verdict_metrics import VerdictMetrics
 from raft_exporter.web.alertmanager import Origin, alerts_of
 
@@ -56,7 +58,9 @@ class Scrape(NamedTuple):
     weights: dict[Series, float]
     repair: float = 0
     away: frozenset[str] = frozenset()
-    """The members whose ``raft_cluster_peer`` is below 0."""
+    """The members whose ``raft_cluster_away`` is 1."""
+    samples: Mapping[str, Sequence[Sample]] = {}
+    """The samples as the sidecar exports them, by metric. bench.rule_files passes them to promtool."""
 
 
 Scrapes = dict[str, dict[int, Scrape | None]]
@@ -98,9 +102,9 @@ class Reader:
         samples = {each.name: rows for each, rows in self._metrics.collect(verdict, None, "", observed)}
         ((_, witness),) = samples[metrics.WITNESS.name]
         weights = {_series(labels): weight for labels, weight in samples[metrics.ALERT.name]}
-        repair = sum(value for _, value in samples[metrics.REPAIR.name])
-        away = frozenset(labels[0] for labels, value in samples[metrics.PEER.name] if value < 0)
-        return Scrape(witness, weights, repair, away)
+        repair = max((value for _, value in samples[metrics.REPAIR.name]), default=0)
+        away = frozenset(peer for (peer,), value in samples[metrics.AWAY.name] if value)
+        return Scrape(witness, weights, repair, away, samples)
 
     def direct(self, observed: float, now: float) -> list[Post]:
         return [

@@ -18,10 +18,10 @@ from raft_exporter.health.checks.writes_unknown import WRITES_UNKNOWN
 
 EVALUATION_INTERVAL: Final = 5
 _RECORDING_INTERVAL: Final = 30
-_RANGE: Final = {Severity.CRITICAL: 210.0, Severity.WARNING: 180.0}
-"""Seconds for which a rule counts the last sample of a series that has vanished."""
-_ALONE_RANGE: Final = 75.0
-"""The same for RaftQuorumAtRisk after a repair, if the sidecar is alone."""
+_RANGE: Final = 210.0
+"""Seconds for which ``raft:alert`` keeps the last sample of a series that has vanished."""
+_RISK_RANGE: Final = 75.0
+"""The same for RaftQuorumAtRisk after a repair, if the problem had not ended in that sample."""
 _RESEND: Final = 60.0
 """Seconds after which Prometheus repeats an alert, even a resolved one."""
 _CONFIRMED: Final = 2
@@ -67,12 +67,11 @@ class Prometheus:
         self._latest: dict[Labels, RaisedAlert] = {}
         self._targets: dict[str, Scrape] = {}
         self._samples: dict[tuple[str, Series], tuple[float, float]] = {}
-        self._repaired_at: dict[int, float] = {}
-        """When each value of ``raft_cluster_repair`` was last scraped."""
+        self._reports: dict[tuple[str, Series], float] = {}
+        """The recorded series ``raft:alert``."""
         self._down: set[str] = set()
         self._unseen_at: dict[str, float] = {}
         self._is_cluster_unseen = False
-        self._recorded_witnesses: dict[str, float] = {}
         self._recordings = [(-inf, False)]
         """For each evaluation of the recording rules: its time, and whether all sidecars were down."""
 
@@ -80,7 +79,6 @@ class Prometheus:
         self._down = self._down - {node} if scrape else self._down | {node}
         self._targets[node] = scrape = scrape or Scrape(0, {})
         self._samples |= {(node, series): (now, weight) for series, weight in scrape.weights.items()}
-        self._repaired_at[scrape.repair] = now
 
     def remove(self, node: str) -> None:
         """Remove a target. Its last samples stay in the ranges."""
@@ -91,7 +89,9 @@ class Prometheus:
         """Evaluate the group of the pages, or that of the tickets."""
         if now - self._recordings[-1][0] >= self._recording_interval:
             self._record(now)
-        matching = self._kept(severity, now) | self._matching(severity, now)
+        if severity is Severity.CRITICAL:
+            self._reports = self._last_reports(now)
+        matching = self._matching(severity)
         for labels, series in sorted(matching.items(), key=lambda each: importance((each[1].check, ""))):
             if self._is_covered(labels, now):
                 continue
@@ -116,39 +116,44 @@ class Prometheus:
         earlier = (blind for at, blind in reversed(self._recordings) if at <= now - _FINDS_AGAIN)
         self._is_cluster_unseen = is_unjudged or next(earlier, False)
         self._recordings.append((now, is_blind))
-        self._recorded_witnesses = {
-            node: each.witness for node, each in self._targets.items() if each.weights
-        }
 
-    def _kept(self, severity: Severity, now: float) -> dict[Labels, Series]:
-        """Return the alerts that go on because Prometheus can't see whether they have ended."""
-
-        def is_unseen(alert: RaisedAlert) -> bool:
-            if alert.check.subject is Subject.NODE:
-                was_unseen = now - self._unseen_at.get(alert.labels.peer, -inf) < _UNSEEN_RANGE
-                judges = [node for node in self._recorded_witnesses if node == alert.labels.peer]
-            else:
-                was_unseen = self._is_cluster_unseen
-                judges = [
-                    node for node, witness in self._recorded_witnesses.items() if witness >= _HAS_VERDICT
-                ]
-            weights = (each for node in judges for each in self._targets[node].weights.items())
-            solved = (series.labels for series, value in weights if not value)
-            told = (series for each in self._targets.values() for series in each.weights)
-            is_over = alert.check.subject is Subject.NODE and any(
-                series.labels == alert.labels and series.texts.resolution for series in told
+    def _last_reports(self, now: float) -> dict[tuple[str, Series], float]:
+        """Evaluate the recording rule ``raft:alert``."""
+        open_problems = {_problem(*key) for key, weight in self._reports.items() if weight}
+        reports = self._scraped | {
+            (node, series): weight
+            for (node, series), (at, weight) in self._samples.items()
+            if (
+                now - at < _RANGE
+                and _problem(node, series) in open_problems
+                and not self._is_repaired(series)
             )
-            return was_unseen and not is_over and alert.labels not in solved
-
-        return {
-            labels: Series(alert.check.name, texts=Texts(alert.check.headline.format(member=labels.peer)))
-            for labels, alert in self._latest.items()
-            if alert.check.severity is severity and alert.check not in {QUORUM_LOST, TEST_ALERT}
-            if self._fires(labels) and is_unseen(alert)
+            or (
+                now - at < _RISK_RANGE and series.check == QUORUM_AT_RISK.name and not series.texts.resolution
+            )
         }
+        replaced = {_problem(*key) for key in reports}
+        return reports | {
+            (node, series): weight
+            for (node, series), weight in self._reports.items()
+            if _problem(node, series) not in replaced
+            if series.labels.alertname in self._firing and self._is_unseen(series, now)
+        }
+
+    def _is_repaired(self, series: Series) -> bool:
+        ending = ending_repair(BY_NAME[series.check])
+        return ending is not None and any(each.repair >= ending for each in self._targets.values())
+
+    def _is_unseen(self, series: Series, now: float) -> bool:
+        """Return whether Prometheus can't see if the problem has ended."""
+        if BY_NAME[series.check].subject is not Subject.NODE:
+            return self._is_cluster_unseen
+        ended = {(each.check, each.peer) for _, each in self._scraped if each.texts.resolution}
+        was_unseen = now - self._unseen_at.get(series.peer, -inf) < _UNSEEN_RANGE
+        return was_unseen and series.check != TEST_ALERT.name and (series.check, series.peer) not in ended
 
     def _is_covered(self, labels: Labels, now: float) -> bool:
-        firing = {each.alertname for each in self._latest if self._fires(each)}
+        firing = self._firing
         if labels.alertname in firing:
             return False
         return not firing.isdisjoint(_COVERED_BY.get(labels.alertname, ())) or any(
@@ -159,11 +164,7 @@ class Prometheus:
         """Return whether a series of a check is high enough, and new enough, to cover other alerts."""
         return any(
             (weight > 1 if check is QUORUM_LOST else weight >= _CONFIRMED)
-            and (
-                now - at < _RANGE[check.severity]
-                if check is TWO_CLUSTERS
-                else series in self._targets[node].weights
-            )
+            and (now - at < _RANGE if check is TWO_CLUSTERS else series in self._targets[node].weights)
             for (node, series), (at, weight) in self._samples.items()
             if series.check == check.name
         )
@@ -171,13 +172,14 @@ class Prometheus:
     def _fires(self, labels: Labels) -> bool:
         return labels in self._latest and self._latest[labels].ended == inf
 
-    def _matching(self, severity: Severity, now: float) -> dict[Labels, Series]:
+    def _matching(self, severity: Severity) -> dict[Labels, Series]:
         """Return the heaviest series of each alert."""
         found = [
             (weight, series)
-            for (node, series), (at, weight) in self._samples.items()
-            if weight and BY_NAME[series.check].severity is severity
-            if self._matches(series, weight, now - at, self._targets[node], now)
+            for samples, matches in ((self._scraped, self._raises), (self._reports, self._keeps))
+            for (node, series), weight in samples.items()
+            if weight and BY_NAME[series.check].severity is severity and matches(node, series, weight)
+            if not (series.check == NODE_ISOLATED.name and self._is_away(series.peer))
         ]
         for worsened in (
             ("", "true") if severity is Severity.CRITICAL and self._witness < _HAS_VERDICT else ()
@@ -186,33 +188,46 @@ class Prometheus:
             found += [(1, lost)] if self._fires(lost.labels) else []
         return {series.labels: series for _, series in sorted(found)}
 
+    def _raises(self, _node: str, series: Series, weight: float) -> bool:
+        """Return whether a scraped series matches the rule of its check."""
+        check = BY_NAME[series.check]
+        brings_resolution = bool(series.texts.resolution) and check.alert in self._firing
+        if check is WRITES_UNKNOWN:
+            return brings_resolution or weight > self._witness
+        is_suspected = weight > 1 and self._witness < _HAS_VERDICT
+        can_suspect = check in {QUORUM_LOST, NO_LEADER}
+        return weight >= _CONFIRMED or (can_suspect and (is_suspected or brings_resolution))
+
+    def _keeps(self, node: str, series: Series, weight: float) -> bool:
+        """Return whether a series of ``raft:alert`` matches the rule of its check."""
+        check = BY_NAME[series.check]
+        if check is WRITES_UNKNOWN:
+            is_silent = all(each.check != check.name for each in self._targets[node].weights)
+            return check.alert in self._firing and (is_silent or self._is_cluster_unseen)
+        if check is NO_LEADER and check.alert in self._firing and self._is_cluster_unseen:
+            return True
+        return weight >= _CONFIRMED and check is not QUORUM_LOST
+
+    def _is_away(self, peer: str) -> bool:
+        return any(peer in each.away for each in self._targets.values())
+
+    @property
+    def _scraped(self) -> dict[tuple[str, Series], float]:
+        return {
+            (node, series): weight
+            for node, scrape in self._targets.items()
+            for series, weight in scrape.weights.items()
+        }
+
+    @property
+    def _firing(self) -> set[str]:
+        return {each.alertname for each in self._latest if self._fires(each)}
+
     @property
     def _witness(self) -> float:
         return max((scrape.witness for scrape in self._targets.values()), default=0)
 
-    def _is_repaired(self, check: HealthCheck, now: float) -> bool:
-        """Return whether a repair makes the rule of a check ignore old samples."""
-        if (ending := ending_repair(check)) is None:
-            return False
-        if any(each.repair >= ending for each in self._targets.values()):
-            return True
-        recent = (value for value, at in self._repaired_at.items() if now - at < _RANGE[check.severity])
-        is_firing = any(each.alertname == check.alert and self._fires(each) for each in self._latest)
-        return max(recent, default=0) >= ending and not is_firing
 
-    def _matches(self, series: Series, weight: float, age: float, target: Scrape, now: float) -> bool:
-        """Return whether the last sample of a series matches the rule of its check."""
-        check, fires = BY_NAME[series.check], self._fires(series.labels)
-        is_present, is_repaired = series in target.weights, self._is_repaired(check, now)
-        is_kept = age < _RANGE[check.severity] and check is not QUORUM_LOST and not is_repaired
-        brings_resolution = is_present and fires and bool(series.texts.resolution)
-        judges = (each for each in self._targets.values() if each.witness >= _HAS_VERDICT)
-        if check is NODE_ISOLATED and any(series.peer in each.away for each in judges):
-            return False
-        if check is WRITES_UNKNOWN:
-            return brings_resolution or (weight > self._witness if is_present else fires and is_kept)
-        if weight >= _CONFIRMED:
-            is_newly_alone = target.witness == Witness.ALONE and age < _ALONE_RANGE
-            return is_present or is_kept or (check is QUORUM_AT_RISK and is_newly_alone)
-        is_suspected = is_present and weight > 1 and self._witness < _HAS_VERDICT
-        return check in {QUORUM_LOST, NO_LEADER} and (is_suspected or brings_resolution)
+def _problem(node: str, series: Series) -> tuple[str, str, str]:
+    """Return the labels that a sidecar's series of one problem share, whatever their texts."""
+    return node, series.check, series.peer

@@ -191,9 +191,12 @@ ALERT: Final = Metric(
     "a resolution. For quorum_at_risk, raft_missing has the ids of the missing voters. "
     "raft_url is this sidecar, or another one while this node is down. "
     "After the end of the problem, raft_resolution says what is true now. "
-    "raft_worsened is true if the alert follows one of the same check that had a milder effect.",
+    "raft_worsened is true if the alert follows one of the same check that had a milder effect. "
+    "raft_subject is what the check is about: cluster, member, or node, which only its own sidecar can "
+    "judge. raft_repair is the raft_cluster_repair that ends the alert if this sidecar is silent, or none.",
     (
         *("raft_check", "raft_peer", "raft_member", "raft_severity", "raft_section"),
+        *("raft_subject", "raft_repair"),
         *("raft_title", "raft_text", "raft_step", "raft_more", "raft_resolution"),
         *("raft_missing", "raft_worsened", "raft_url"),
     ),
@@ -215,6 +218,13 @@ PEER: Final = Metric(
     "raft_override is the state of its override at this sidecar.",
     ("raft_peer", "raft_member", "raft_override", "raft_url"),
 )
+AWAY: Final = Metric(
+    "raft_cluster_away",
+    _G,
+    "1 while this sidecar can judge the cluster, and the member's raft_cluster_peer is -1. Then 0 for five "
+    "minutes. A healthy cluster has no series, so the rules can read it often.",
+    ("raft_peer",),
+)
 LEADER_TERM: Final = Metric(
     "raft_cluster_leader_term",
     _G,
@@ -230,8 +240,10 @@ WAIT: Final = Metric(
 REPAIR: Final = Metric(
     "raft_cluster_repair",
     _G,
-    "Exists for about five minutes after the sidecars have seen a problem end. 1: writes worked then. "
-    "2: a voter could also fail. The rules then ignore the last samples of a silent sidecar.",
+    "Exists for about five minutes after the sidecars have seen a problem end. raft_repair is writes (1) if "
+    "writes worked then. A second series has tolerance (2) if a voter could also fail. The rules then ignore "
+    "the last samples of a silent sidecar.",
+    ("raft_repair",),
 )
 SHARE: Final = Metric(
     "raft_cluster_share",

@@ -11,6 +11,7 @@ from typing import Final
 from raft_exporter.cluster.evidence import Role
 from raft_exporter.cluster.history import ANNOUNCED_FOR
 from raft_exporter.cluster.state import ClusterState
+from raft_exporter.health.alerts.repair import Repair, ending_repair
 from raft_exporter.health.alerts.series import LABEL_LENGTH, repair_of
 from raft_exporter.health.alerts.witness import Witness
 from raft_exporter.health.checks import BY_NAME
@@ -40,7 +41,7 @@ class VerdictMetrics:
     ) -> None:
         self._state, self._health, self._better_url = state, health, better_url
         self._titles, self._texts, self._resolutions = (SteadyTexts(state) for _ in range(3))
-        self._ended_alerts, self._ended_terms = EndedSeries(), EndedSeries()
+        self._ended_alerts, self._ended_terms, self._ended_away = (EndedSeries() for _ in range(3))
 
     def collect(self, verdict: Verdict, term: int | None, url: str, now: float) -> Iterator[Family]:
         """Yield the metrics. ``term`` is the node's term, and ``url`` the address that the scraper used."""
@@ -83,8 +84,10 @@ class VerdictMetrics:
             metrics.WAIT,
             [((peer, short(state.name_of(peer))), round(left)) for peer, left in waiting.items()],
         )
-        repair = repair_of(self._health.second)
-        yield metrics.REPAIR, [((), int(repair))] if repair else []
+        away = [peer for peer in present if values.get(peer) == _AWAY and witness is Witness.MOST_REPORTS]
+        yield metrics.AWAY, self._ended_away.added_to((((peer,), 1) for peer in away), now)
+        repair = repair_of(self._health.second) or 0
+        yield metrics.REPAIR, [((each.name.lower(),), int(each)) for each in Repair if each <= repair]
         yield metrics.SHARE, [((), 1 / len(members) if present and state.knows_members else 0)]
         yield from self._data(now)
         yield metrics.ALONE, self._alone(now)
@@ -144,6 +147,12 @@ class VerdictMetrics:
         return override.state if override else ""
 
 
+def ending_labels(check: HealthCheck) -> tuple[str, str]:
+    """Return ``raft_subject`` and ``raft_repair``. They tell the rules how a silent sidecar's alert ends."""
+    repair = ending_repair(check)
+    return check.subject.name.lower(), repair.name.lower() if repair else "none"
+
+
 @lru_cache
 def _in_two_labels(step: str) -> tuple[str, str]:
     """Split an alert's advice between two words, into the labels ``raft_step`` and ``raft_more``."""
@@ -152,7 +161,7 @@ def _in_two_labels(step: str) -> tuple[str, str]:
 
 
 def _about(check: HealthCheck, peer: str, name: str) -> tuple[str, ...]:
-    return check.name, peer, name, check.severity, check.alert.lower()
+    return check.name, peer, name, check.severity, check.alert.lower(), *ending_labels(check)
 
 
 def _away(verdict: Verdict) -> Iterator[str]:

@@ -114,7 +114,7 @@ def test_every_metric_that_the_shipped_rules_read_is_exported() -> None:
     for path in FILES:
         for name in read_by(path.read_text()):
             only_while_active = name.endswith(
-                ("_active", "_alert", "_alone", "_cause", "_repair", "_timestamp_seconds")
+                ("_active", "_alert", "_alone", "_away", "_cause", "_repair", "_timestamp_seconds")
             ) or name in {"raft_cluster_empty", "raft_cluster_acceptance"}
             assert series(only(text, frozenset({name}))) or only_while_active
 

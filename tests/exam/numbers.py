@@ -42,6 +42,7 @@ NOT_COMPARED = {
     ),
     "The steps that measure an outage compare it with the writer.": ("raft_cluster_writes_blocked",),
     "It repeats a compared metric for the rules.": (
+        "raft_cluster_away",
         "raft_cluster_peer",
         "raft_cluster_share",
         "raft_peer_name",

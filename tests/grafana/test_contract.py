@@ -27,7 +27,8 @@ ON_NO_PANEL = {
     "raft_peer_override_active",
     "raft_peer_abandoned",  # and the step for such a member
     "raft_node_cluster_info",  # it is for queries that compare clusters
-    "raft_cluster_share",  # these seven are for the alert rules
+    "raft_cluster_share",  # these eight are for the alert rules
+    "raft_cluster_away",
     "raft_cluster_alone",
     "raft_cluster_acceptance",
     "raft_cluster_empty",

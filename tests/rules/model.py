@@ -5,7 +5,10 @@ from bisect import bisect_right
 
 from lab.delivery.rules import Prometheus
 from lab.delivery.setups import removals
+from raft_exporter.health.alerts.repair import Repair
+from raft_exporter.health.checks import BY_NAME
 from raft_exporter.health.checks.check import Severity
+from raft_exporter.views.verdict_metrics import ending_labels
 from tests.rules.scenario import Scenario
 
 _LABELS = ("check", "peer", "missing", "worsened")
@@ -50,13 +53,19 @@ def _add_target(scenario, node, seen, removed_at):
 
     scenario.add("up", {"instance": node}, {at: bool(each) for at, each in seen.items()} | {removed_at: None})
     add("raft_cluster_witness", lambda each: each.witness, raft_peer=node)
-    add("raft_cluster_repair", lambda each: each.repair)
+    for kind in Repair:
+        add(
+            "raft_cluster_repair",
+            lambda each, kind=kind: int(kind) if each.repair >= kind else None,
+            raft_repair=kind.name.lower(),
+        )
     answers = [*filter(None, seen.values())]
     for peer in {peer for each in answers for peer in each.away}:
-        add("raft_cluster_peer", lambda each, peer=peer: -1 if peer in each.away else 1, raft_peer=peer)
+        add("raft_cluster_away", lambda each, peer=peer: int(peer in each.away), raft_peer=peer)
     for series in sorted({series for each in answers for series in each.weights}):
         labels = {f"raft_{name}": getattr(series, name) for name in _LABELS}
         labels |= dict(zip(("raft_title", "raft_text", "raft_resolution"), series.texts, strict=True))
+        labels |= zip(("raft_subject", "raft_repair"), ending_labels(BY_NAME[series.check]), strict=True)
         add("raft_cluster_alert", lambda each, series=series: each.weights.get(series), **labels)
 
 

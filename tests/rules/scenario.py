@@ -8,10 +8,12 @@ from collections.abc import Mapping
 import yaml
 
 from lab.monitoring import ADDED_LABEL, with_added_label
+from raft_exporter.health.alerts.repair import Repair
 from raft_exporter.health.alerts.witness import Witness
 from raft_exporter.health.checks import BY_NAME
 from raft_exporter.health.checks.check import Subject
 from raft_exporter.runtime.packaged_files import rules_text
+from raft_exporter.views.verdict_metrics import ending_labels
 
 WITHOUT_DETAILS = "Run raft-exporter health on a host of the cluster."
 
@@ -133,6 +135,10 @@ class Cluster:
 
     def set(self, node, metric, values, **labels):
         """Set the values of a series of one sidecar."""
+        if metric == "raft_cluster_alert":
+            labels |= zip(
+                ("raft_subject", "raft_repair"), ending_labels(BY_NAME[labels["raft_check"]]), strict=True
+            )
         self._series.append((node, metric, labels, values))
         self._add(node, metric, labels, values)
 
@@ -156,6 +162,13 @@ class Cluster:
         """Let the other sidecars report that the server of a member is away."""
         for node in set(self.nodes) - {peer}:
             self.member(node, peer, {0: 1, start: -1, end: 1})
+            self.set(node, "raft_cluster_away", {start: 1, end: 0}, raft_peer=peer)
+
+    def repair(self, node, values):
+        """Let a sidecar have seen a repair. Each one includes the lower ones."""
+        for each in Repair:
+            exported = scaled(values, lambda value, each=each: int(each) if value >= each else None)
+            self.set(node, "raft_cluster_repair", exported, raft_repair=each.name.lower())
 
     def report(self, check, peer="", weight=4.3, **sidecars):
         """Let sidecars have a problem while their value is 1. The first one has the best text."""

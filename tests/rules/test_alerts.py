@@ -257,7 +257,7 @@ def test_an_override_is_reported_after_a_day_also_if_the_sidecar_restarts(run):
     scenario = Scenario(step=240)
     cluster = scenario.cluster(size=2)
     cluster.override("n1", "n2", 0, 88_000)
-    texts = "n2 has an override.", "The override ignore mutes its alerts."
+    texts = "n2 is muted.", "A maintenance or an override mutes its alerts."
     active = other("RaftOverrideActive", *texts, peer="n2", severity="info", state="ignore")
     cluster.stop("n1", range(1200, 1300))
     scenario.fires(960, "RaftOverrideActive", active)

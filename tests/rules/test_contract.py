@@ -2,11 +2,12 @@
 
 import json
 import re
+from collections import Counter
 from datetime import timedelta
 
 import pytest
 import yaml
-from promql_parser import AggregateExpr, MatrixSelector, SubqueryExpr, parse
+from promql_parser import AggregateExpr, Call, MatrixSelector, SubqueryExpr, parse
 
 from generators.reference.metrics import QUERIES
 from raft_exporter.cli.site_rules import PLACE
@@ -16,13 +17,14 @@ from raft_exporter.runtime.packaged_files import rules_text
 from raft_exporter.views.metrics import METRICS, MetricType
 from rules import check_alerts
 from rules.__main__ import files
+from rules.shared import RECORDS
 from tests.cli.commands import printed
 from tests.rules import rulebook
 from tests.rules.rulebook import ALERTS, GROUPS, RECORDED, RULES, every, selectors
 
 LABELS = {metric.name: {*metric.labels} for metric in METRICS} | {"up": {"name"}}
 LABELS["ALERTS"] = {"alertname", "alertstate", "term"}
-LABELS |= dict.fromkeys(RECORDED, frozenset())
+LABELS |= dict.fromkeys(RECORDED, frozenset()) | {"raft:alert": LABELS["raft_cluster_alert"]}
 
 every_alert = pytest.mark.parametrize("rule", ALERTS.values(), ids=lambda rule: rule.name)
 every_rule = pytest.mark.parametrize("rule", RULES, ids=lambda rule: rule.name)
@@ -40,7 +42,7 @@ def test_an_alert_is_plain(rule):
     assert max(ranges, default=timedelta()) <= timedelta(hours=1)
     assert not (subqueries and "check" in rule.source["labels"])
     # It still works alone if it reads another alert only to stay silent.
-    needed = re.sub(r"(?m)^\s*unless on .*$", "", expression)
+    needed = re.sub(r"(?m)^( *)unless on .*\n(\1 .*\n)*", "", expression)
     assert set(re.findall(r'alertname="(\w+)"', needed)) <= {rule.name}
     assert not any(re.search(r"{{[^}]*\bquery\b", text) for text in rule.source["annotations"].values())
 
@@ -49,12 +51,8 @@ def test_a_rule_can_be_copied_out_of_the_file():
     assert not any(isinstance(each, yaml.AliasToken) for each in yaml.scan(rules_text()))
 
 
-def test_only_the_checks_that_one_sidecar_cannot_decide_join_more_than_the_repair():
-    repair = re.compile(r"unless on \(cluster, namespace\)\s+(\(max_over_time\()?raft_cluster_repair.*")
-    raising = {
-        check.alert: ALERTS[check.alert].source["expr"].split("# A lost scrape")[0] for check in CHECKS
-    }
-    joined = {alert for alert, expression in raising.items() if " on (" in repair.sub("", expression)}
+def test_only_the_checks_that_one_sidecar_cannot_decide_have_a_join():
+    joined = {check.alert for check in CHECKS if " on (" in ALERTS[check.alert].source["expr"]}
     with_suspicions = {"RaftQuorumLost", "RaftNoLeader", "RaftWritesUnknown", "RaftNodeIsolated"}
     of_blind_sidecars = {"RaftSourceDown", "RaftTokenRefused", "RaftStateUnknown"}
     with_known_data = {"RaftDataLost", "RaftNotInConfiguration"}
@@ -65,7 +63,7 @@ def test_only_the_checks_that_one_sidecar_cannot_decide_join_more_than_the_repai
 def test_more_checks_get_another_group(monkeypatch):
     monkeypatch.setattr(check_alerts, "CHECKS", [CHECKS[0]] * 21)
     sizes = {group["name"]: len(group["rules"]) for group in yaml.safe_load(check_alerts.groups())}
-    assert sizes == {"raft.pager": 20, "raft.pager2": 1}
+    assert sizes == {"raft.pager": 20, "raft.pager2": 1 + len(RECORDS)}
 
 
 @every_rule
@@ -130,9 +128,30 @@ def test_each_weight_above_a_suspicion_raises_the_alert(check):
     assert set(map(int, weights)) == {Witness.STARTING}
 
 
-@pytest.mark.parametrize("check", CHECKS, ids=lambda each: each.name)
-def test_keeping_an_alert_through_lost_scrapes_reads_no_series_of_a_healthy_cluster(check):
-    """Almost each alert has this clause. With one such series, the rules need three times the CPU time."""
-    _, _, clause = ALERTS[check.alert].source["expr"].partition("# A lost scrape is no repair.")
-    read = {selector.name for selector in selectors(parse(f"ALERTS #{clause}"))}
-    assert read <= {"ALERTS", "raft_cluster_alert", *RECORDED}
+def test_only_the_suspicions_often_read_a_series_of_a_healthy_cluster():
+    """Each such selector adds about 7 % to the CPU time of the rules."""
+    of_problems = {"ALERTS", "raft_cluster_alert", "raft_cluster_away", "raft_cluster_repair"}
+    of_problems |= RECORDED - {"raft:known_data"}
+    fast = (rule for group in GROUPS if group["interval"] == "5s" for rule in group["rules"])
+    read = [
+        (rule.get("alert") or rule["record"], selector.name)
+        for rule in fast
+        for selector in selectors(parse(rule["expr"]))
+        if selector.name not in of_problems
+    ]
+    readers = "raft:sidecar_silent", "RaftQuorumLost", "RaftNoLeader", "RaftWritesUnknown"
+    assert read == [(name, "raft_cluster_witness") for name in readers]
+
+
+@every_rule
+def test_each_pattern_of_label_replace_matches_a_missing_label(rule):
+    """Otherwise, VictoriaMetrics 1.79 adds an empty label, and the rule fails with duplicate series."""
+    calls = (each for each in every(Call, rule.expression) if each.func.name == "label_replace")
+    assert [each.args[-1].val for each in calls if not re.fullmatch(each.args[-1].val, "")] == []
+
+
+def test_the_header_explains_each_range_that_several_rules_use():
+    header = rules_text().partition("groups:")[0]
+    used = Counter(each for rule in RULES for each in {*re.findall(r"\[(\d+[smh])\]", rule.source["expr"])})
+    explained = {each.replace(" ", "") for each in re.findall(r"(?m)^#   (\d+ ?[smh]) ", header)}
+    assert {each for each, rules in used.items() if rules > 1} <= explained

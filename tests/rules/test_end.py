@@ -30,8 +30,10 @@ def test_a_repair_ends_only_the_consequences_that_a_silent_sidecar_has_reported(
     cluster.report("seal_failing", "n3", n3=1)
     cluster.report("disk_full", "n1", n1=1)
     cluster.stop("n3", range(20, NEVER))
-    cluster.set("n2", "raft_cluster_repair", {40: repair})
-    scenario.firing(45, "RaftDiskFull", "RaftSealFailing", *firing)
+    cluster.repair("n2", {40: repair})
+    # The last sample of RaftQuorumAtRisk counts for 75 s, unless it has the text for the end.
+    scenario.firing(45, *{"RaftDiskFull", "RaftSealFailing", "RaftQuorumAtRisk", *firing})
+    scenario.query(95, 'count(ALERTS{alertname="RaftQuorumAtRisk"})', {} if repair == 2 else {"{}": 1})
     run(scenario)
 
 
@@ -41,16 +43,41 @@ def test_the_last_sample_of_a_removed_host_does_not_begin_an_alert_again_when_a_
     cluster = scenario.cluster()
     cluster.report(check, n3=1)
     cluster.stop("n3", range(20, NEVER))
-    cluster.set("n2", "raft_cluster_repair", {0: 2, 100: None})
+    cluster.repair("n2", {0: 2, 100: None})
     scenario.firing(15, BY_NAME[check].alert)
     scenario.query(130, f'ALERTS{{check="{check}"}}', {})
+    run(scenario)
+
+
+def test_a_repair_ends_a_page_at_once_if_its_sidecar_has_died_after_the_end_of_the_problem(run):
+    scenario = Scenario()
+    cluster = scenario.cluster()
+    cluster.set("n3", "raft_cluster_alert", 4.06, raft_check="quorum_at_risk", raft_resolution="Ended.")
+    cluster.repair("n2", 2)
+    cluster.stop("n3", range(20, NEVER))
+    scenario.firing(15, "RaftQuorumAtRisk")
+    scenario.firing(20)
+    run(scenario)
+
+
+@pytest.mark.parametrize("check", ["no_leader", "quorum_at_risk"])
+def test_a_suspicion_does_not_replace_the_proof_that_its_sidecar_has_dropped(run, check):
+    """The others still seem to judge the cluster, so they overrule the suspicion."""
+    scenario = Scenario()
+    cluster = scenario.cluster()
+    cluster.sight("n3", {0: Witness.MOST_REPORTS, 20: Witness.ALONE})
+    cluster.set("n3", "raft_cluster_alert", {0: 4.4, 20: None}, raft_check=check, raft_title="Proven.")
+    cluster.set("n3", "raft_cluster_alert", {20: 1.4}, raft_check=check, raft_title="Suspected.")
+    for at in (20, 60, 220):
+        scenario.firing(at, BY_NAME[check].alert)
+    scenario.firing(230)
     run(scenario)
 
 
 def test_an_earlier_repair_does_not_end_the_page_of_a_sidecar_that_is_newly_alone(run):
     scenario = Scenario()
     cluster = scenario.cluster()
-    cluster.set("n2", "raft_cluster_repair", 2)
+    cluster.repair("n2", 2)
     cluster.report("quorum_at_risk", n3={0: 1, 20: None})
     cluster.sight("n3", {0: Witness.MOST_REPORTS, 20: Witness.ALONE})
     scenario.firing(85, "RaftQuorumAtRisk")

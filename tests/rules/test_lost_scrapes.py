@@ -196,6 +196,43 @@ def test_rules_for_other_targets_in_the_same_engine_keep_no_alert(run):
     run(scenario)
 
 
+def test_an_alert_keeps_its_last_text_and_link(scenario, run):
+    cluster = scenario.cluster()
+    cluster.report("leader_stalled", "n2", n1={120: 1})
+    for node in cluster.nodes:
+        cluster.stop(node, range(240, NEVER))
+    scenario.fires(600, "RaftLeaderStalled", cluster.alert("leader_stalled", "n2"))
+    run(scenario)
+
+
+def test_the_old_report_of_a_dead_sidecar_begins_no_alert(run):
+    """The others have reported the member as away, until it was removed."""
+    scenario = Scenario(STEP)
+    cluster = scenario.cluster()
+    cluster.isolate("n3", 120)
+    cluster.away("n3", 120, 900)
+    cluster.stop("n3", range(240, NEVER))
+    scenario.query(1080, 'count_over_time(ALERTS{alertname="RaftNodeIsolated"}[1h])', {})
+    run(scenario)
+
+
+def test_a_ruler_that_cannot_read_its_own_series_pages_for_real_faults_only(run):
+    scenario = Scenario(15)
+    scenario.rules = [scenario.rules[0].replace("record: raft:", "record: lost:").replace("ALERTS", "LOST")]
+    cut_off, outage = scenario.cluster("cut"), scenario.cluster("outage", port=1)
+    for cluster in (cut_off, outage):
+        cluster.isolate("n3", 60)
+    for check in ("no_leader", "writes_unknown"):
+        cut_off.report(check, weight=1.3, n3={60: 1})
+    for node in ("n1", "n2"):
+        outage.stop(node, range(60, NEVER))
+    scenario.cluster("risk", port=2).report("quorum_at_risk", n1={60: 1})
+    pages = {'{cluster="outage", check="quorum_lost"}': 1, '{cluster="risk", check="quorum_at_risk"}': 1}
+    scenario.query(60, 'group by (cluster, check) (ALERTS{severity="critical"})', pages)
+    scenario.query(300, 'group by (cluster, check) (count_over_time(ALERTS{severity="critical"}[1h]))', pages)
+    run(scenario)
+
+
 def test_without_the_recording_rules_a_ticket_ends_with_its_last_sample(run):
     scenario = Scenario(STEP)
     scenario.rules = [printed("rules", "--alerts-only")]

@@ -48,6 +48,8 @@ _SENTENCES = {"raft_title", "raft_text", "raft_step", "raft_more"}
 """The labels that must stay, but whose wording can change."""
 _OF_PHASE = {"raft_missing", "raft_part_of", "raft_worsened", "raft_resolution"}
 """The labels that a series has only in some phases of a problem, so two scrapes can differ."""
+_ADDED = {"raft_subject", "raft_repair"}
+"""The labels that the changelog lists as added. They follow from the check, so they split no series."""
 
 
 class Tee(socketserver.ThreadingUnixStreamServer):
@@ -209,7 +211,7 @@ def _comparable(labels, own_url):
     pairs = (
         key if key in _SENTENCES else f"{key}={text.replace(own_url, 'URL')}"
         for key, text in labels.items()
-        if text and key not in {"version", *_OF_PHASE}
+        if text and key not in {"version", *_OF_PHASE, *_ADDED}
     )
     return ",".join(sorted(pairs))
 

@@ -121,6 +121,30 @@ def test_a_member_that_is_away_is_minus_1_and_only_an_override_makes_it_0(restar
     assert members(sidecars.run(1), "n1") == {"n1": 1, "n2": 1, "n3": 0}
 
 
+def test_only_a_sidecar_that_can_judge_exports_a_member_as_away_and_then_a_0():
+    sidecars = Sidecars()
+    judge, cut_off = scraper(sidecars.run(1), "n1"), scraper(sidecars, "n3")
+    assert judge(metrics.AWAY) == {}
+    sidecars.block("n3", unreachable, reports=True)
+    sidecars.run(20)
+    assert (judge(metrics.AWAY), cut_off(metrics.AWAY)) == ({("n3",): 1}, {})
+    sidecars["n2"].override("n3", "ignore")
+    sidecars.run(1)
+    assert judge(metrics.AWAY) == {("n3",): 0}
+
+
+def test_an_alert_names_the_repair_that_ends_it():
+    sidecars = Sidecars()
+    scrape = scraper(sidecars, "n1")
+    sidecars.dead = {"n3"}
+    sidecars.run(20)
+    (page,) = (dict(zip(metrics.ALERT.labels, each, strict=True)) for each in scrape(metrics.ALERT))
+    assert (page["raft_subject"], page["raft_repair"], scrape(metrics.REPAIR)) == ("cluster", "tolerance", {})
+    sidecars.dead = set()
+    sidecars.run(70)
+    assert scrape(metrics.REPAIR) == {("writes",): 1, ("tolerance",): 2}
+
+
 def test_a_member_that_has_returned_is_1_again():
     sidecars = Sidecars()
     sidecars.dead = {"n3"}
