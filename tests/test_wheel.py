@@ -99,7 +99,8 @@ def test_a_command_writes_the_files_of_the_package(command, origin, names, progr
     run(program, command, "--to", "out", cwd=tmp_path)
     out = tmp_path / "out"
     written = {path.relative_to(out): path.read_bytes() for path in out.rglob("*") if path.is_file()}
-    assert written == {name: (origin / name).read_bytes() for name in names}
+    copied = {name: re.sub(rb"\A# Written by .*\n.*\n#\n", b"", text) for name, text in written.items()}
+    assert copied == {name: (origin / name).read_bytes() for name in names}
     assert names
 
 

@@ -23,6 +23,7 @@ class Site(Struct, frozen=True):
     runbook_url: str = ""
     grafana_url: str = ""
     alert_label: tuple[str, ...] = ()
+    severity: tuple[str, ...] = ()
 
     @property
     def identity(self) -> tuple[str, ...]:

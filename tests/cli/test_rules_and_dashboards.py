@@ -2,12 +2,15 @@
 
 import json
 import re
+import shlex
+from collections import Counter
 from pathlib import Path
 
 import promql_parser
 import pytest
 import yaml
 
+from raft_exporter import __version__
 from raft_exporter.runtime import packaged_files
 from raft_exporter.runtime.packaged_files import ALERT_FILE
 from tests.cli.commands import failure, printed, run
@@ -18,19 +21,29 @@ ROOT = Path(__file__).parents[2]
 RULES = (ROOT / "rules" / ALERT_FILE).read_text()
 GROUPS = yaml.safe_load(RULES)["groups"]
 DASHBOARDS = {path.name: path.read_text() for path in (ROOT / "grafana/dashboards").iterdir()}
+ORIGIN = f"# Written by raft-exporter {__version__} with this command:\n#   raft-exporter rules\n#\n"
+ABOUT_SIDECARS = {"raft:sidecar_silent", "raft:sidecar_unseen", "raft:member_unseen", "raft:shared_label"}
 KUBERNETES = ("--format", "kubernetes")
 KUBECTL_APPLY = 262144
 """The maximum size of annotations in bytes. ``kubectl apply`` stores the whole resource in an annotation."""
 
 
 @pytest.mark.parametrize(
-    ("command", "folder", "patterns"),
-    [("rules", "rules", [ALERT_FILE]), ("dashboards", "grafana", ["dashboards/*", "provisioning/**/*.yml"])],
+    ("command", "folder", "patterns", "head"),
+    [
+        ("rules", "rules", [ALERT_FILE], ORIGIN),
+        ("dashboards", "grafana", ["dashboards/*", "provisioning/**/*.yml"], ""),
+    ],
+    ids=["rules", "dashboards"],
 )
-def test_the_files_of_the_repository_are_written_and_replace_older_ones(tmp_path, command, folder, patterns):
+def test_the_files_of_the_repository_are_written_and_replace_older_ones(
+    tmp_path, command, folder, patterns, head
+):
     source, place = ROOT / folder, tmp_path / "etc" / "raft"
     files = {
-        place / path.relative_to(source): path.read_bytes() for each in patterns for path in source.glob(each)
+        place / path.relative_to(source): head.encode() + path.read_bytes()
+        for each in patterns
+        for path in source.glob(each)
     }
     for _ in ("a new directory", "older files"):
         assert sorted(printed(command, "--to", place).splitlines()) == sorted(
@@ -41,7 +54,57 @@ def test_the_files_of_the_repository_are_written_and_replace_older_ones(tmp_path
 
 
 def test_without_a_directory_the_rules_are_printed():
-    assert printed("rules") == RULES
+    assert printed("rules") == ORIGIN + RULES
+
+
+def comments(text):
+    return [line.strip() for line in text.splitlines() if line.lstrip().startswith("#")]
+
+
+@pytest.mark.parametrize(
+    "options",
+    [
+        "--for=victoriametrics --selector=job='a' --cluster-label=raft_name --alert-label=job=raft",
+        "--for=managed --keep-label= --format=kubernetes --label=a=b --grafana-url=http://grafana.example",
+    ],
+)
+def test_the_file_keeps_its_comments_and_names_the_command_that_writes_it_again(options):
+    text = printed("rules", *options.split(), RAFT_EXPORTER_RULES_SEVERITY="RaftDiskFull=info")
+    _, command, _, *others = comments(text)
+    assert others == comments(RULES)
+    assert printed(*shlex.split(command.removeprefix("#"))[1:]) == text
+
+
+def changed_lines(*options):
+    """Return the lines that the options add to the shipped file, and those that they remove."""
+    before, after = Counter(RULES.splitlines()), Counter(printed("rules", *options).splitlines()[3:])
+    return after - before, before - after
+
+
+def test_a_team_label_adds_one_line_to_each_alert():
+    assert changed_lines("--alert-label", "team=platform") == (
+        {"      team: platform": len(rulebook.ALERTS)},
+        {},
+    )
+
+
+def test_a_severity_changes_only_its_alert():
+    options = "--severity=RaftDiskFull=info", "--severity=RaftDiskFull=critical"
+    assert changed_lines(*options) == ({"      severity: critical": 1}, {"      severity: warning": 1})
+    assert (
+        re.search(r"(?s)alert: RaftDiskFull\n.*?severity: (\w+)", printed("rules", *options))[1] == "critical"
+    )
+
+
+def test_a_line_break_in_a_selector_stays_text():
+    text = printed("rules", "--selector", 'job="a\u2028b: c"')
+    assert r'job="a\u2028b: c"' in text.splitlines()[1]
+    assert 'up{job="a\u2028b: c"}' in expression_of("RaftNoReporters", text)
+
+
+def expression_of(alert, text):
+    rules = (rule for group in yaml.safe_load(text)["groups"] for rule in group["rules"])
+    return next(rule["expr"] for rule in rules if rule.get("alert") == alert)
 
 
 def test_a_prometheus_rule_has_the_same_groups():
@@ -65,11 +128,30 @@ def test_victoriametrics_rules_have_no_keep_firing_for_and_no_texts_in_their_res
             )
 
 
-def test_alerts_only_leaves_out_the_recording_rules():
-    groups = yaml.safe_load(printed("rules", "--alerts-only"))["groups"]
-    alerts = [rule.source for rule in rulebook.ALERTS.values()]
-    assert [rule for group in groups for rule in group["rules"]] == alerts
-    assert len(alerts) == len(rulebook.RULES) - 5
+def test_alerts_only_leaves_out_the_recording_rules_and_reads_the_scraped_series():
+    text = printed("rules", "--alerts-only")
+    rules = [rule for group in yaml.safe_load(text)["groups"] for rule in group["rules"]]
+    assert [rule | {"expr": ""} for rule in rules] == [
+        rule.source | {"expr": ""} for rule in rulebook.ALERTS.values()
+    ]
+    assert [comments(rule["expr"]) for rule in rules] == [
+        comments(rule.source["expr"]) for rule in rulebook.ALERTS.values()
+    ]
+    assert text.partition("groups:")[0].endswith(RULES.partition("groups:")[0])
+    assert recorded_series_in(rules).isdisjoint({"raft:alert", *ABOUT_SIDECARS})
+
+
+def recorded_series_in(rules):
+    read = (each for rule in rules for each in rulebook.selectors(promql_parser.parse(rule["expr"])))
+    return {each.name for each in read} & rulebook.RECORDED
+
+
+@pytest.mark.parametrize("engine", ["victoriametrics", "managed"])
+def test_no_alert_waits_until_a_slow_engine_has_recorded_that_a_sidecar_is_silent(engine):
+    groups = yaml.safe_load(printed("rules", "--for", engine))["groups"]
+    alerts = [rule for group in groups for rule in group["rules"] if "alert" in rule]
+    shipped = [rule.source for rule in rulebook.ALERTS.values()]
+    assert recorded_series_in(shipped) - recorded_series_in(alerts) == ABOUT_SIDECARS
 
 
 @pytest.mark.parametrize(
@@ -82,7 +164,7 @@ def test_alerts_only_leaves_out_the_recording_rules():
 )
 def test_a_selector_can_have_any_notation_of_promql_also_in_the_environment(given, written):
     text = printed("rules", RAFT_EXPORTER_RULES_SELECTOR=given)
-    assert f"up{{{written}}} == 0" in yaml.safe_load(text)["groups"][0]["rules"][0]["expr"]
+    assert f"up{{{written}}} == 0" in expression_of("RaftNoReporters", text)
 
 
 def test_a_link_is_encoded_so_that_no_template_runs():
@@ -168,6 +250,10 @@ def test_missing_files_in_the_installation_are_an_error(monkeypatch, tmp_path, c
         ("--alert-label", "team", "expected a Prometheus label with its value"),
         ("--alert-label", "team=a\nb", "expected a Prometheus label with its value"),
         ("--alert-label", "severity=page", "the alerts have the label 'severity' already"),
+        ("--severity", "RaftDiskFull=page", "expected an alert with critical, warning or info"),
+        ("--severity", "RaftDiskFull", "expected an alert with critical, warning or info"),
+        ("--severity", "RaftDiskFul=info", "unknown alert 'RaftDiskFul' (did you mean 'RaftDiskFull'?)"),
+        ("--severity", "=info", "docs/alerting.md lists the alerts"),
         ("--selector", "job=raft", "expected label matchers"),
         ("--selector", 'job="a"} or up{job="b"', "expected label matchers"),
         ("--selector", 'job="a" team="b"', "expected label matchers"),
@@ -226,4 +312,4 @@ def test_the_options_apply_to_every_query_and_link_of_the_dashboards(tmp_path):
 
 
 def test_an_empty_name_keeps_no_label():
-    assert "(cluster, namespace" not in printed("rules", "--keep-label", "")
+    assert "(cluster, namespace" not in re.sub("# .*", "", printed("rules", "--keep-label", ""))

@@ -133,6 +133,7 @@ def test_helm_lint_finds_no_errors(helm):
         {"site": {"clusterLabel": "a-b"}},
         {"site": {"keepLabels": ["peer"]}},
         {"site": {"alertLabels": {"severity": "page"}}},
+        {"site": {"severities": {"RaftDiskFull": "page"}}},
         {"site": {"selector": 'job="a"} or up{job="b"'}},
         {"site": {"runbookUrl": "https://wiki.example/{{ .x }}"}},
         {"podMonitor": {"interval": "5"}},
@@ -178,10 +179,12 @@ def test_the_values_of_a_site_have_the_effect_of_the_options(helm, kept):
         "runbookUrl": "https://wiki.example/raft/",
         "grafanaUrl": "https://grafana.example/",
         "alertLabels": {"team": "{{ a }}", "namespace": 'a-b.c "$1"', "cluster": "west", "job": "raft"},
+        "severities": {"RaftDiskFull": "critical", "RaftQuorumUnknown": "warning"},
     }
     options = ["--format=kubernetes", "--cluster-label=raft_cluster", f"--selector={selector}"]
     options += [f"--runbook-url={site['runbookUrl']}", *(f"--keep-label={each}" for each in kept or [""])]
     labels = [f"--alert-label={name}={value}" for name, value in site["alertLabels"].items()]
+    labels += [f"--severity={name}={value}" for name, value in site["severities"].items()]
     rules = printed("rules", *options, f"--grafana-url={site['grafanaUrl']}", *labels)
     found = rendered(helm, {"site": site})
     assert of_kind(found, "PrometheusRule")["spec"] == yaml.safe_load(rules)["spec"]
@@ -190,6 +193,20 @@ def test_the_values_of_a_site_have_the_effect_of_the_options(helm, kept):
     assert in_chart == {name: text for each in maps for name, text in each["data"].items()}
     (endpoint,) = of_kind(found, "PodMonitor")["spec"]["podMetricsEndpoints"]
     assert endpoint["relabelings"][0]["targetLabel"] == "raft_cluster"
+
+
+@pytest.mark.lab
+def test_the_severity_of_an_unknown_alert_is_rejected(helm):
+    with pytest.raises(HelmError, match='unknown alert "RaftDisk"'):
+        rendered(helm, {"site": {"severities": {"RaftDisk": "critical"}}})
+
+
+@pytest.mark.lab
+def test_the_rules_begin_with_the_version_and_the_comment_of_the_rule_file(helm):
+    command = [helm, "template", "raft", CHART, "--show-only=templates/prometheusrule.yaml"]
+    comment = (CHART / "files/raft.alerts.yml").read_text().partition("groups:")[0].strip()
+    head = subprocess.check_output(command, text=True).partition("apiVersion")[0]
+    assert head.endswith(f"# Written by the chart raft-exporter {__version__}.\n#\n{comment}\n")
 
 
 @pytest.mark.lab

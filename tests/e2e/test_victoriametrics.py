@@ -211,6 +211,12 @@ class VictoriaMetrics(ProcessGroup):
         """Return all rules with their last evaluation and error."""
         return [rule for group in self._ask("/api/v1/rules")["groups"] for rule in group["rules"]]
 
+    def query(self, expression):
+        """Return the labels of each series in the result."""
+        answer = requests.post(f"{self._storage}/api/v1/query", data={"query": expression}, timeout=30)
+        answer.raise_for_status()
+        return [each["metric"] for each in answer.json()["data"]["result"]]
+
     def failures(self):
         """Return the error counters of vmalert by name and labels."""
         text = requests.get(f"{self._alerts}/metrics", timeout=5).text
@@ -272,6 +278,14 @@ def test_all_rules_are_evaluated_without_errors(victoriametrics):
     failures = victoriametrics.failures()
     assert {name.split()[0] for name in failures} == FAILURES
     assert [name for name, count in failures.items() if count] == []
+
+
+def test_an_alert_with_an_added_label_still_matches_the_series_of_its_targets(victoriametrics):
+    rules = shipped_rules("--for", "victoriametrics", "--alert-label", "namespace=monitoring")
+    before, after = re.search(r'((?:label_replace\()+)ALERTS\{.*?\}(, "namespace".*"\))\n', rules).groups()
+    alert = 'label_set(vector(1), "cluster", "c", "namespace", "monitoring")'
+    matched = f'label_set(vector(1), "cluster", "c") and on (cluster, namespace) {before}{alert}{after}'
+    assert victoriametrics.query(matched) == [{"cluster": "c"}]
 
 
 def test_an_old_vmalert_accepts_only_the_rules_for_victoriametrics(programs, tmp_path):

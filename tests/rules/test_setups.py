@@ -52,7 +52,7 @@ def test_target_labels_with_the_names_of_ours_change_no_alert(target, names, sce
         f"{names}n4 is still leader of an older term.",
         "It may serve stale data. Restart it if raft-exporter safe-to-restart allows it.",
     )
-    override = f"{names}n5 has an override.", "The override ignore mutes its alerts."
+    override = f"{names}n5 is muted.", "A maintenance or an override mutes its alerts."
     expected = {
         "RaftPeerOffline": cluster.alert("peer_offline", "n2"),
         "RaftQuorumAtRisk": cluster.alert("quorum_at_risk"),
@@ -248,6 +248,26 @@ def test_the_options_change_labels_selectors_and_links(scenario, run):
     }
     scenario.fires(240, "RaftPeerOffline", expected)
     scenario.firing(240, "RaftPeerOffline")
+    run(scenario)
+
+
+def test_a_page_goes_on_while_its_sidecar_only_suspects_the_same_problem(run):
+    """The sidecar is alone for 45 s. It drops its series without a 0, and exports one with another text."""
+    scenario = Scenario()
+    cluster = scenario.cluster()
+    cluster.sight("n1", {0: 4, 30: 1, 75: 4})
+    for title, weights in (("Proven.", {0: 4.3, 30: None, 75: 4.3}), ("Suspected.", {30: 1.3, 75: None})):
+        cluster.set("n1", "raft_cluster_alert", weights, raft_check="quorum_at_risk", raft_title=title)
+    for at in (25, 30, 70, 75):
+        scenario.firing(at, "RaftQuorumAtRisk")
+    run(scenario)
+
+
+def test_a_severity_changes_the_label_of_its_alert(scenario, run):
+    scenario.rules = [printed("rules", "--severity", "RaftPeerOffline=critical")]
+    cluster = scenario.cluster()
+    cluster.report("peer_offline", "n3", n1=ON, n2=ON)
+    scenario.fires(180, "RaftPeerOffline", cluster.alert("peer_offline", "n3", severity="critical"))
     run(scenario)
 
 

@@ -9,6 +9,8 @@ site:
   keepLabels: [namespace]
   # Labels to add to each alert, such as {team: storage}.
   alertLabels: {}
+  # The severity of single alerts: critical, warning or info. For example {RaftDiskFull: critical}.
+  severities: {}
   # Read only the series with these target labels, such as 'job="monitoring/raft-exporter"'.
   selector: ""
   # Address of your copy of the runbook. Default: the copy that a sidecar serves.
