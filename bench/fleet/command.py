@@ -18,6 +18,7 @@ import aiohttp
 import click
 
 from bench.fleet.dashboard import queries
+from bench.fleet.queries import group_costs
 from bench.fleet.trial import Cost, Pace, Trial
 from bench.shared.checkout import baseline_source
 from bench.shared.run import run
@@ -62,6 +63,18 @@ def lay_out(names: Sequence[str], costs: Sequence[Cost]) -> str:
     return "\n\n".join([table(header, rows), *(_slowest(name, each) for name, each in times.items() if each)])
 
 
+def compare_queries(guides: Mapping[str, Guide], sizes: Sequence[int], rounds: int) -> None:
+    """Print the CPU time of the rules' queries, for each group and in total."""
+    texts = [file.read_text() for guide in guides.values() for file in guide.rule_files]
+    costs, tables = {size: run(group_costs(texts, size, rounds)) for size in sizes}, []
+    for size, of_files in costs.items():
+        columns = [each | {"all": sum(each.values())} for each in of_files]
+        names = dict.fromkeys([*(name for each in of_files for name in each), "all"])
+        rows = [[name, *(f"{1000 * each.get(name, 0):.1f}" for each in columns)] for name in names]
+        tables.append(table([f"{size:,} clusters, ms of CPU per second", *guides], rows))
+    finish("\n\n".join(tables), {"versions": list(guides), "cores": costs})
+
+
 def _slowest(title: str, seconds: Mapping[str, float]) -> str:
     names = sorted(seconds, key=seconds.__getitem__, reverse=True)[:_COSTLIEST]
     return table([title, "ms"], [[name, f"{seconds[name] * 1000:,.1f}"] for name in names])
@@ -81,13 +94,25 @@ def _slowest(title: str, seconds: Mapping[str, float]) -> str:
     "--series", type=click.Choice(SERIES), default=GUIDE.series, show_default=True, help="The set of series."
 )
 @click.option("--panels/--no-panels", default=True, help="Also measure the panels of Raft / Fleet.")
-def main(sizes: tuple[int, ...], series: str, against: str | None, *, panels: bool) -> None:
+@click.option(
+    "--queries",
+    "rounds",
+    type=click.IntRange(min=1),
+    metavar="ROUNDS",
+    help="Only run the queries of the rules so many times, without scrapes. That works on a busy machine.",
+)
+def main(
+    sizes: tuple[int, ...], series: str, against: str | None, rounds: int | None, *, panels: bool
+) -> None:
     """Run the benchmark and print the results."""
     try:
         with tempfile.TemporaryDirectory(prefix="raft-fleet-") as home:
             guides = {"current": GUIDE._replace(series=series)}
             if against:
                 guides[against] = Guide.of(baseline_source(against, Path(home)))
+            if rounds:
+                compare_queries(guides, sorted({*sizes}), rounds)
+                return
             costs = [run(measure(guides.values(), size, Pace(), panels=panels)) for size in sorted({*sizes})]
     except TimeoutError as error:
         raise click.ClickException("Prometheus did not answer in time") from error

@@ -6,9 +6,9 @@ The samples arrive by remote write, so Prometheus stores them as if it had scrap
 import re
 import struct
 import time
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from functools import cache
-from typing import Final, NamedTuple
+from typing import Any, Final, NamedTuple
 
 from bench.fleet.dashboard import RANGE
 from bench.fleet.server import Fleet, targets
@@ -29,18 +29,25 @@ def read_for_hours(rules: Iterable[str]) -> set[str]:
 
 
 def write_requests(
-    fleet: Fleet, size: int, scrape: int, aged: set[str], shown: int = RANGE
+    fleet: Fleet, size: int, scrape: int, aged: set[str], shown: int = RANGE, *, past: int = DAY
 ) -> Iterator[bytes]:
     """Yield remote write requests with a constant sample of each series every ``scrape`` seconds.
 
-    The metrics in ``aged`` get a day. The others get ``shown``, the time range of the dashboard in seconds.
+    The metrics in ``aged`` get ``past`` seconds. The others get ``shown``, the time range of the dashboard.
     """
     now, series = int(time.time()), list(_series(fleet, size))
     recent = now - shown - _HALF_A_CHUNK
     long_lived = [each for each in series if each.name in aged]
-    for first, last, written in ((now - DAY, recent, long_lived), (recent, now, series)):
+    for first, last, written in ((now - past, recent, long_lived), (recent, now, series)):
         for start in range(first, last, _BATCH):
             yield from _requests(written, range(start, min(start + _BATCH, last), scrape))
+
+
+def result_requests(name: str, result: Sequence[Mapping[str, Any]], times: Sequence[int]) -> Iterator[bytes]:
+    """Yield remote write requests that store the result of a query as the metric ``name``, at these times."""
+    labels = ([pair for pair in each["metric"].items() if pair[0] != "__name__"] for each in result)
+    values = (each["value"][1] for each in result)
+    return _requests([_Series.of(name, *each) for each in zip(labels, values, strict=True)], times)
 
 
 class _Series(NamedTuple):

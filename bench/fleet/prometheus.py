@@ -97,6 +97,16 @@ class Prometheus:
             return 0
         return int(found[0]["value"][1]) if found else 0
 
+    async def vector(self, query: str, at: int) -> list[dict[str, Any]]:
+        """Return the result of a query at a Unix time; DemoError if it fails."""
+        async with self._session.post(
+            f"{self._url}/api/v1/query", data={"query": query, "time": at}
+        ) as answer:
+            document = await answer.json()
+        if document["status"] != "success":
+            raise DemoError(f"{document['error']}: {query}")
+        return list(document["data"]["result"])
+
     async def samples_per_second(self, rules: str) -> float:
         """Return how many samples a rule file reads per second, by the statistics of its queries."""
         total = 0.0

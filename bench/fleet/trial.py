@@ -81,16 +81,18 @@ class Trial:
             self._server = await stack.enter_async_context(self._fleet.served())
             session = await stack.enter_async_context(aiohttp.ClientSession())
             self._prometheus = Prometheus(f"http://{address}", session)
-            self._process = _prometheus(self._home, address)
+            self._process = prometheus_process(self._home, address)
             self._process.start()
             stack.push_async_callback(asyncio.to_thread, self._process.stop)
-            await self._until_count("vector(1)", 1)
+            await until_count(self._prometheus, self._process, "vector(1)", 1)
             aged, shown = read_for_hours(self._texts.values()), RANGE if self._panels else 0
             await self._prometheus.write(
                 write_requests(self._fleet, self._size, self._guide.scrape_interval, aged, shown)
             )
             await self._load(())
-            await self._until_count("scrape_samples_scraped > 0", self._size * len(NODES))
+            await until_count(
+                self._prometheus, self._process, "scrape_samples_scraped > 0", self._size * len(NODES)
+            )
             yield
 
     async def measure(self) -> Cost:
@@ -152,17 +154,20 @@ class Trial:
             await asyncio.sleep(min(left, 15))
             await self._prometheus.memory()
 
-    async def _until_count(self, query: str, series: int) -> None:
-        deadline = time.monotonic() + _PATIENCE
-        while await self._prometheus.count(query) < series:
-            if not self._process.running:
-                raise DemoError(f"prometheus ended: {self._process.log.read_text()[-500:]}")
-            if time.monotonic() > deadline:
-                raise DemoError(f"expected {series} series of {query} within {_PATIENCE:g} s")
-            await asyncio.sleep(1)
+
+async def until_count(prometheus: Prometheus, process: Process, query: str, series: int) -> None:
+    """Wait until a query has so many series; DemoError if it takes too long, or if Prometheus ends."""
+    deadline = time.monotonic() + _PATIENCE
+    while await prometheus.count(query) < series:
+        if not process.running:
+            raise DemoError(f"prometheus ended: {process.log.read_text()[-500:]}")
+        if time.monotonic() > deadline:
+            raise DemoError(f"expected {series} series of {query} within {_PATIENCE:g} s")
+        await asyncio.sleep(1)
 
 
-def _prometheus(home: Path, address: str) -> Process:
+def prometheus_process(home: Path, address: str) -> Process:
+    """Return a Prometheus without targets and rules, which accepts remote write."""
     config = home / "prometheus.yml"
     config.write_text("{}")
     command = [

@@ -1,0 +1,1 @@
+"""Compares the pages of two rule files on the same scrapes."""
