@@ -1,17 +1,10 @@
-"""The recording rules with the logic that the alerts of the health checks share."""
+"""The recording rule with the logic that the alerts of the health checks share."""
 
 from typing import Final
 
 from raft_exporter.health.alert_timers import PAGE_RANGE, TICKET_RANGE
 
-_SILENT: Final = """
-  # The sidecars whose last sample lingers. They overrule no suspicion.
-  - record: raft:sidecar_silent
-    expr: |
-      max by (cluster, namespace, job, instance, raft_peer) (timestamp(raft_cluster_witness)) <= time() - 90
-"""
-
-_LAST_REPORT: Final = f"""
+LAST_REPORT: Final = f"""
   # Each sidecar's last report of each problem. A lost scrape is no repair, so this keeps the alerts firing.
   - record: raft:alert
     expr: |
@@ -45,6 +38,4 @@ _LAST_REPORT: Final = f"""
         label_replace(ALERTS{{alertname=~"Raft.+", alertstate="firing"}}, "raft_check", "$1", "check", "(.*)")
       )
 """
-
-RECORDS: Final = (_SILENT, _LAST_REPORT)
-"""They precede the pages in their group, so that a page reads the result of the same moment."""
+"""It precedes the pages in their group, so that a page reads the result of the same moment."""

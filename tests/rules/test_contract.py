@@ -17,7 +17,6 @@ from raft_exporter.runtime.packaged_files import rules_text
 from raft_exporter.views.metrics import METRICS, MetricType
 from rules import check_alerts
 from rules.__main__ import files
-from rules.shared import RECORDS
 from tests.cli.commands import printed
 from tests.rules import rulebook
 from tests.rules.rulebook import ALERTS, GROUPS, RECORDED, RULES, every, selectors
@@ -63,7 +62,7 @@ def test_only_the_checks_that_one_sidecar_cannot_decide_have_a_join():
 def test_more_checks_get_another_group(monkeypatch):
     monkeypatch.setattr(check_alerts, "CHECKS", [CHECKS[0]] * 21)
     sizes = {group["name"]: len(group["rules"]) for group in yaml.safe_load(check_alerts.groups())}
-    assert sizes == {"raft.pager": 20, "raft.pager2": 1 + len(RECORDS)}
+    assert sizes == {"raft.pager": 20, "raft.pager2": 2}  # one rule is raft:alert
 
 
 @every_rule
@@ -139,7 +138,7 @@ def test_only_the_suspicions_often_read_a_series_of_a_healthy_cluster():
         for selector in selectors(parse(rule["expr"]))
         if selector.name not in of_problems
     ]
-    readers = "raft:sidecar_silent", "RaftQuorumLost", "RaftNoLeader", "RaftWritesUnknown"
+    readers = "RaftQuorumLost", "RaftNoLeader", "RaftWritesUnknown"
     assert read == [(name, "raft_cluster_witness") for name in readers]
 
 

@@ -121,6 +121,18 @@ def test_with_an_agent_on_each_host_the_last_samples_of_dead_hosts_expire(run):
     run(scenario)
 
 
+def test_no_sidecar_counts_as_silent_while_no_target_of_its_cluster_has_a_new_sample(run):
+    """Prometheus was down. The recorded series would outlast the first scrapes, and allow a false page."""
+    scenario = Scenario(step=15)
+    scenario.marks_stale = False
+    for name, dead in (("all", ("n1", "n2", "n3")), ("one", ("n1",))):
+        cluster = scenario.cluster(name)
+        for node in dead:
+            cluster.end(node, 61)
+    scenario.query(180, "max by (cluster) (raft:sidecar_silent)", {'{cluster="one"}': 60})
+    run(scenario)
+
+
 def test_a_sidecar_that_is_down_opens_no_tickets_about_the_others(run):
     scenario = Scenario()
     stopped, behind_firewall = scenario.cluster("stopped"), scenario.cluster("firewall", port=2)
