@@ -218,13 +218,6 @@ PEER: Final = Metric(
     "raft_override is the state of its override at this sidecar.",
     ("raft_peer", "raft_member", "raft_override", "raft_url"),
 )
-AWAY: Final = Metric(
-    "raft_cluster_away",
-    _G,
-    "1 while this sidecar can judge the cluster, and the member's raft_cluster_peer is -1. Then 0 for five "
-    "minutes. A healthy cluster has no series, so the rules can read it often.",
-    ("raft_peer",),
-)
 LEADER_TERM: Final = Metric(
     "raft_cluster_leader_term",
     _G,
@@ -236,6 +229,13 @@ WAIT: Final = Metric(
     _G,
     "Seconds until a member that is away exceeds cluster.restart_time. Its problems notify only then.",
     ("raft_peer", "raft_member"),
+)
+AWAY: Final = Metric(
+    "raft_cluster_away",
+    _G,
+    "1 while this sidecar can judge the cluster, and the member's raft_cluster_peer is -1. Then 0 for five "
+    "minutes. A healthy cluster has no series, so the rules can read it often.",
+    ("raft_peer",),
 )
 REPAIR: Final = Metric(
     "raft_cluster_repair",
