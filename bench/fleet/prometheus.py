@@ -82,7 +82,8 @@ class Prometheus:
         await self._post("-/reload", b"")
 
     async def _post(self, path: str, body: bytes) -> None:
-        async with self._session.post(f"{self._url}/{path}", data=io.BytesIO(body)) as answer:
+        url, headers = f"{self._url}/{path}", {"Content-Type": "application/x-protobuf"}
+        async with self._session.post(url, data=io.BytesIO(body), headers=headers) as answer:
             if not answer.ok:
                 raise DemoError(f"Prometheus refuses /{path}: {(await answer.text()).strip()}")
 

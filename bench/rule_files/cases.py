@@ -65,7 +65,8 @@ def case_of(scrapes: Scrapes, violations: list[str]) -> Case:
     for node, removed_at in removals(scrapes).items():
         present: dict[str, str] = {}
         timed = {at: dict(_samples(node, scrape)) for at, scrape in sorted(scrapes[node].items())}
-        for at, samples in (timed | {removed_at: {}}).items():
+        timed[removed_at] = {}
+        for at, samples in timed.items():
             for series, value in (dict.fromkeys(present, "stale") | samples).items():
                 values[series][math.ceil((at - first) / STEP)] = value
             present = samples
@@ -86,7 +87,9 @@ def _family(seed: int) -> str:
 def _samples(node: str, scrape: Scrape | None) -> Iterator[tuple[str, str]]:
     target = {"cluster": "c", "job": "raft", "instance": node}
     yield _series("up", target), "1" if scrape else "0"
-    for metric, samples in scrape.samples.items() if scrape else ():
+    if scrape is None:
+        return
+    for metric, samples in scrape.samples.items():
         for values, value in samples:
             labels = dict(zip(_LABELS[metric], values, strict=True))
             if "raft_url" in labels:

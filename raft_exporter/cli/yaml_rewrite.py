@@ -25,7 +25,8 @@ def rewritten(text: str, document: dict[str, Any]) -> str:
     which keys may be changed, added or removed. An item of a list is removed if it is None. The comment above
     a removed item goes with it.
     """
-    for edit in reversed([*_edits(text, yaml.compose(text, yaml.SafeLoader), document)]):
+    root: Any = yaml.compose(text, yaml.SafeLoader)
+    for edit in reversed([*_edits(text, root, document)]):
         text = text[: edit.start] + edit.new + text[edit.end :]
     return text
 
