@@ -82,7 +82,8 @@ class Prometheus:
         await self._post("-/reload", b"")
 
     async def _post(self, path: str, body: bytes) -> None:
-        async with self._session.post(f"{self._url}/{path}", data=io.BytesIO(body)) as answer:
+        url, headers = f"{self._url}/{path}", {"Content-Type": "application/x-protobuf"}
+        async with self._session.post(url, data=io.BytesIO(body), headers=headers) as answer:
             if not answer.ok:
                 raise DemoError(f"Prometheus refuses /{path}: {(await answer.text()).strip()}")
 
@@ -96,6 +97,16 @@ class Prometheus:
         except aiohttp.ClientError, TimeoutError, KeyError, ValueError:
             return 0
         return int(found[0]["value"][1]) if found else 0
+
+    async def vector(self, query: str, at: int) -> list[dict[str, Any]]:
+        """Return the result of a query at a Unix time; DemoError if it fails."""
+        async with self._session.post(
+            f"{self._url}/api/v1/query", data={"query": query, "time": at}
+        ) as answer:
+            document = await answer.json()
+        if document["status"] != "success":
+            raise DemoError(f"{document['error']}: {query}")
+        return list(document["data"]["result"])
 
     async def samples_per_second(self, rules: str) -> float:
         """Return how many samples a rule file reads per second, by the statistics of its queries."""
