@@ -259,6 +259,6 @@ def sidecar_down(node, name="", **more):
     """Return the expected RaftExporterDown."""
     summary = f"Prometheus can't scrape the sidecar on {name or node}."
     labels = {"peer": node, "instance": f"{node}:19641", "job": "raft"} | more
-    expired = "With TLS, run raft-exporter doctor there: its certificate may have expired."
+    expired = "With TLS, run sudo raft-exporter doctor there: its certificate may have expired."
     step = f"Check that it is running at {node}:19641. In Kubernetes, run kubectl describe pod. {expired}"
     return other("RaftExporterDown", summary, step, **labels)

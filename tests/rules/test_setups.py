@@ -182,8 +182,8 @@ def test_a_cluster_whose_targets_are_gone_pages_and_its_tickets_end(down_for, sc
         cluster.end(node, 240 + down_for)
     text = (
         "The cluster's state is unknown. Check that "
-        "its hosts or pods are up, and that Prometheus can reach them. With TLS, run raft-exporter doctor "
-        "there: the certificates may have expired. If it was removed on purpose, remove "
+        "its hosts or pods are up, and that Prometheus can reach them. With TLS, run sudo raft-exporter "
+        "doctor there: the certificates may have expired. If it was removed on purpose, remove "
         "its targets, and silence its alerts for two hours."
     )
     summary = "Not monitored. Prometheus can't scrape any sidecar."
