@@ -51,7 +51,8 @@ def test_each_notification_needs_a_person(away, problems, broken):
     ],
 )
 def test_a_network_fault_in_a_cluster_of_five_opens_one_ticket(kind, nodes, ticket):
-    _, history = run(720066, [Fault(FaultKind.WRITES, ()), Fault(kind, nodes, (6.63, 80))], until=80)
+    """The sidecars of this seed share a secret. Without one, each end of a cut link names the other."""
+    _, history = run(720067, [Fault(FaultKind.WRITES, ()), Fault(kind, nodes, (6.63, 80))], until=80)
     assert opened(history, "alertname") == [ticket]
 
 

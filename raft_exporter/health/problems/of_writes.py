@@ -113,7 +113,7 @@ def find(moment: ClusterMoment, past: Past) -> Iterator[PresentProblem]:
 def _of_obstacle(obstacle: Obstacle, moment: ClusterMoment, past: Past) -> PresentProblem:
     row, work, lasted = ROWS[obstacle], moment.writes.work, past.of(obstacle).lasted
     wait = row.pages_after(moment.witnesses.settings.election) - row.noticed_after
-    since, doubt = past.now - lasted, past.of(Topic.IN_DOUBT)
+    since, doubt = past.of(obstacle).episode(BETWEEN_OUTAGES).start, past.of(Topic.IN_DOUBT)
     if obstacle in DOUBTS:
         # A new sidecar beside a sealed server may see the only one. Prometheus then believes the others.
         needs_keys = not moment.witnesses.voters and moment.witnesses.showing(Symptom.NEEDS_KEYS)
