@@ -38,7 +38,7 @@ def test_a_server_that_needs_the_keys_is_a_suspicion_at_once(auto_unseal, second
     assert series.problem.title.startswith("Writes may be blocked. vault-2 is sealed, and all other servers")
     assert series.is_suspicion
     assert story.verdict().unknown.startswith(series.problem.title[:70])
-    assert story.verdict().unknown.endswith(series.problem.step)
+    assert story.verdict().unknown.endswith(series.problem.step.replace("sudo ", ""))
 
 
 def test_a_sealed_pod_that_the_others_report_claims_no_outage():

@@ -86,7 +86,8 @@ def test_the_sidecar_of_a_removed_server_does_not_judge_the_cluster_by_its_last_
     sidecars.dead, sidecars.evidence["n1"] = {"n3"}, [Configuration((N1, N2))]
     sidecars.evidence["n2"] = sidecars.evidence["n1"]
     health = sidecars.run(30).view("n4").health
-    assert (health.effect, health.unknown) == ("unknown", REMOVED)
+    assert health.effect == sidecars.view("n1").health.effect == "at_risk"
+    assert health.unknown == REMOVED
     assert not sidecars["n4"].series
 
 

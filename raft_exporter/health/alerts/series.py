@@ -24,6 +24,7 @@ from raft_exporter.health.playback import Second
 from raft_exporter.health.problems.of_writes import CONFIRMED
 from raft_exporter.health.problems.problem import Phase, Problem
 from raft_exporter.health.texts.held_stops import held_stops_of, with_held_stops
+from raft_exporter.health.texts.names import known
 from raft_exporter.health.texts.resolution import resolution_of
 from raft_exporter.health.texts.wording import Writer
 from raft_exporter.health.write_sentences import NO_ALL_CLEAR
@@ -146,7 +147,7 @@ def _series(alert: Alert, shown: Problem, weight: Weight, writer: Writer) -> Ale
         weight,
         writer.observed(alert.since),
         writer.observed(now + alert.stays_for(now)),
-        opened.missing,
+        known(writer.inputs, opened.missing),
         alert.worsened,
     )
 
@@ -157,8 +158,9 @@ def _present(alert: Alert, before: AlertSeries | None, level: Witness, writer: W
     lacks_details = alert.latest.local and not writer.details_of(alert.latest)
     weight = Weight(level, TextRank.OUTDATED if lacks_details else TextRank.PRESENT)
     series = _series(alert, with_held_stops(writer.worded(alert.latest), stops), weight, writer)
-    if before:  # with another name, it would be a new alert
-        series = series._replace(problem=replace(series.problem, name=before.problem.name))
+    if before:  # with other labels, as after the sidecar has forgotten a member, it would be a new alert
+        problem = replace(series.problem, name=before.problem.name)
+        series = series._replace(problem=problem, missing=before.missing)
     # An alert that may give way to a new one ends without a delay, and so needs its last message now.
     if alert.opened.gravity is Gravity.MAY_STOP:
         return series._replace(resolution=NO_ALL_CLEAR)

@@ -122,7 +122,7 @@ def _was_overdue(peer: str, moment: ClusterMoment, past: Past) -> bool:
     """Return whether a member's fault would be confirmed without the time in which it has been returning."""
     out = _away(peer, past)
     returning = sum(past.of(kind_topic(kind), peer).since(out.start).total for kind in _PATIENCE)
-    return out.total - returning >= moment.witnesses.settings.grace - _DETECTED_AFTER
+    return out.total - returning > moment.witnesses.settings.grace - _DETECTED_AFTER
 
 
 def restart_left(peer: str, moment: ClusterMoment, past: Past) -> float:
@@ -164,7 +164,7 @@ def _risk(moment: ClusterMoment, past: Past) -> Iterator[PresentProblem]:
     confirmed_in = max(_CONFIRMED - at_risk.lasted, 10 - at_risk.last(60).total)
     active_in, restart_in, due_in = (
         max(_risky_in(moment, excused, waits, links), confirmed_in)
-        for waits in (grace, restart, {peer: max(restart[peer], mutes[peer]) for peer in named})
+        for waits in (shown, restart, {peer: max(restart[peer], mutes[peer]) for peer in named})
     )
     yield PresentProblem(
         RISK,
@@ -174,7 +174,7 @@ def _risk(moment: ClusterMoment, past: Past) -> Iterator[PresentProblem]:
         due_in,
         missing=tuple(sorted(named)),
         joined=tuple(sorted(peer for peer in named if _has_joined(peer, past))),
-        active_in=max(_risky_in(moment, excused, shown, links), confirmed_in),
+        active_in=active_in,
         restart_in=restart_in if restart_in > active_in else 0.0,
         is_muted=is_muted,
     )

@@ -183,7 +183,7 @@ class Verdict:
             )
             is_shown = is_told or each.confirmed_in <= 0 or each.check.show_pending
             if is_shown and (each.check.affects_writes or not each.is_disabled):
-                problem = writer.worded(each._replace(active_in=0) if is_told else each)
+                problem = writer.worded(each._replace(active_in=0, restart_in=0) if is_told else each)
                 yield self._with_alerts(self._with_mute(problem)), self._is_proven(each)
         for each in self._unverified(present):
             yield self._with_alerts(self._with_mute(writer.unverified(each))), True

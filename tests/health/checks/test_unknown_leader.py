@@ -4,7 +4,7 @@ import pytest
 
 from raft_exporter.cluster.evidence import LeaderHeard, NodeIdentity, NodeStatus, RequestServed, Role
 from raft_exporter.cluster.leadership import leadership
-from raft_exporter.health.checks.causes import FROZEN, FROZEN_WITHOUT_LEADER, MAY_LEAD
+from raft_exporter.health.checks.causes import FROZEN, MAY_LEAD
 from raft_exporter.health.inputs.sidecar_status import SidecarStatus
 from tests.cluster.story import (
     N1,
@@ -64,7 +64,9 @@ def test_two_voters_that_hang_are_a_lost_quorum_and_none_is_killed():
     story = started()
     story.run(40, probe("n1"), unanswered("n2"), unanswered("n3"))
     (page,) = (each for each in story.active if each.check.name == "quorum_lost")
-    assert page.step.startswith(FROZEN_WITHOUT_LEADER.step[:20])
+    assert page.step.startswith(
+        "Run sudo raft-exporter doctor on n2 (10.0.0.2) and n3 (10.0.0.3) to see why."
+    )
     assert "kill" not in page.step
 
 
