@@ -27,7 +27,7 @@ OF_PROMETHEUS: Final = (
     "RaftTooManyReporters",
 )
 """The alerts that only Prometheus raises. PromQL can't convert their names to anchors of the runbook."""
-_ALL_ALERTS: Final = "alerts"
+_ALL_ALERTS: Final = "runbook"
 """The anchor of the list of all alerts."""
 _NO_SECTION: Final = "none"
 """Shown as a blank cell. Without the label, the column would disappear."""

@@ -60,7 +60,7 @@ class Scrape(NamedTuple):
     away: frozenset[str] = frozenset()
     """The members whose ``raft_cluster_away`` is 1."""
     samples: Mapping[str, Sequence[Sample]] = {}
-    """The samples as the sidecar exports them, by metric. bench.rule_files passes them to promtool."""
+    """The samples as the sidecar exports them, by metric. A benchmark passes them to promtool."""
 
 
 Scrapes = dict[str, dict[int, Scrape | None]]

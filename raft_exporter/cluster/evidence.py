@@ -530,7 +530,7 @@ class SidecarPaused(Struct, frozen=True, tag=True):
     """The time that the observed clock has left out."""
 
 
-class Introduction(Struct, frozen=True, tag=True):
+class MembersNamed(Struct, frozen=True, tag=True):
     """Another sidecar has named the voters, and the member ``node`` that belongs on this host."""
 
     node: str
@@ -803,5 +803,5 @@ Evidence = (
     | ServerOpinion
     | ClusterIdentity
     | SidecarPaused
-    | Introduction
+    | MembersNamed
 )

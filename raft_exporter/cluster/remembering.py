@@ -2,7 +2,7 @@
 
 from msgspec.structs import replace
 
-from raft_exporter.cluster.evidence import Introduction
+from raft_exporter.cluster.evidence import MembersNamed
 from raft_exporter.cluster.knowledge import Knowledge
 from raft_exporter.cluster.member import age
 from raft_exporter.cluster.member_list import drop_departed, update_members
@@ -49,7 +49,7 @@ def restore(state: Knowledge, memory: Memory, age: float, now: float) -> bool:
     return True
 
 
-def take_introduction(state: Knowledge, introduction: Introduction, now: float) -> None:
+def take_introduction(state: Knowledge, introduction: MembersNamed, now: float) -> None:
     """Use another sidecar's members in place of the stored ones, which this sidecar lacks.
 
     Without a leader, Vault names neither its id nor the members. A sidecar that starts without its database

@@ -19,11 +19,11 @@ from raft_exporter.cluster.evidence import (
     Evidence,
     HeartbeatFailed,
     HeartbeatsAnswered,
-    Introduction,
     LeaderChanged,
     LeaderHeard,
     MainLoopWorked,
     MemberLog,
+    MembersNamed,
     NodeIdentity,
     NodeStatus,
     OtherReport,
@@ -81,7 +81,7 @@ _TAKERS: Final[Mapping[type[Evidence], Callable[[Knowledge, Any, float], None]]]
     ServerOpinion: lambda state, evidence, now: state.node.add_opinion(evidence, now),
     ClusterIdentity: lambda state, evidence, now: state.history.identity.take(evidence, now),
     SidecarPaused: resume,
-    Introduction: take_introduction,
+    MembersNamed: take_introduction,
 }
 
 

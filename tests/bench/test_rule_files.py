@@ -3,10 +3,10 @@
 import msgspec
 import pytest
 
-from bench.rule_files import command
-from bench.rule_files.cases import case_of, name_of
-from bench.rule_files.differences import Kind, differences
-from bench.rule_files.promtool import RuleFile
+from bench.simulation.rule_files import command
+from bench.simulation.rule_files.cases import case_of, name_of
+from bench.simulation.rule_files.differences import Kind, differences
+from bench.simulation.rule_files.promtool import RuleFile
 from bench.simulation.scenarios import FAMILIES
 from lab.delivery.exports import Scrape
 from raft_exporter.runtime.errors import DemoError
@@ -98,6 +98,6 @@ def test_a_rule_that_fails_is_an_error_even_after_a_page():
 
 @pytest.mark.lab
 def test_a_recorded_outage_pages_as_soon_as_with_the_last_release():
-    result = last_line("rule_files", "--recordings=go-majority-killed", "--runs=0")
+    result = last_line("simulation.rule_files", "--recordings=go-majority-killed", "--runs=0")
     assert result["pages of the other file"] == 1
     assert result["sizes"]["current"]["lines"] == rules_text().count("\n")

@@ -140,7 +140,7 @@ def test_each_alert_that_only_prometheus_raises_links_to_its_section_of_the_runb
     labels = {rule["alert"]: rule["labels"] for group in groups for rule in group["rules"] if "alert" in rule}
     listed = {name for name, each in labels.items() if "check" not in each and each["severity"] != "info"}
     assert set(OF_PROMETHEUS) == listed
-    assert {"alerts", *(name.lower() for name in OF_PROMETHEUS)} <= headings()
+    assert {"runbook", *(name.lower() for name in OF_PROMETHEUS)} <= headings()
 
 
 def test_every_dashboard_links_to_the_runbook(dashboard):

@@ -2,7 +2,7 @@
 
 import pytest
 
-from raft_exporter.cluster.evidence import Introduction
+from raft_exporter.cluster.evidence import MembersNamed
 from raft_exporter.cluster.state import ClusterState
 from tests.health.sidecars import Sidecars
 
@@ -64,7 +64,7 @@ def test_a_sidecar_whose_server_names_no_members_gets_the_outage_from_the_others
     (before,) = (each for each in cluster["n3"].active if each.check.name == "quorum_lost")
     cluster.restart("n3")
     cluster["n3"].table = ClusterState(cluster["n3"].table.thresholds, (), cluster.now)
-    cluster["n3"].take(Introduction("n3", cluster.servers[:3]))
+    cluster["n3"].take(MembersNamed("n3", cluster.servers[:3]))
     cluster.run(5)
     (after,) = (each for each in cluster["n3"].active if each.check.name == "quorum_lost")
     assert (after.since, cluster.statuses()) == (before.since, {"critical"})
@@ -72,5 +72,5 @@ def test_a_sidecar_whose_server_names_no_members_gets_the_outage_from_the_others
 
 def test_an_introduction_does_not_replace_what_the_server_has_said():
     cluster = Sidecars()
-    cluster["n3"].take(Introduction("n4", cluster.servers))
+    cluster["n3"].take(MembersNamed("n4", cluster.servers))
     assert (cluster["n3"].table.node.id, set(cluster["n3"].table.members)) == ("n3", {"n1", "n2", "n3"})

@@ -181,6 +181,7 @@ async def test_all_files_of_the_page_are_served_with_a_strict_content_security_p
     assert (index.content_type, index.charset) == ("text/html", "utf-8")
     assert index.headers["Content-Security-Policy"] == POLICY
     assert kinds.pop("page/runbook.html") == kinds.pop("page/security.html#tls-and-passwords") == "text/html"
+    assert kinds.pop("page/index.html") == "text/html"
     assert kinds == {f"page/{name}": KINDS[Path(name).suffix] for name in STATIC}
     assert "unsafe" not in POLICY
     assert "http" not in POLICY

@@ -16,7 +16,7 @@ import msgspec
 from msgspec.structs import replace
 
 from raft_exporter.cluster.addresses import host_of
-from raft_exporter.cluster.evidence import Introduction, Server
+from raft_exporter.cluster.evidence import MembersNamed, Server
 from raft_exporter.cluster.leadership import leadership
 from raft_exporter.cluster.state import ClusterState
 from raft_exporter.cluster.states import DOWN, NEVER, State
@@ -84,7 +84,7 @@ class Introductions:
         self._is_here = is_here
         self._last, self._at = PresumedMember(), NEVER
 
-    def take(self, header: str, now: float, *, is_proved: bool = False) -> Introduction | None:
+    def take(self, header: str, now: float, *, is_proved: bool = False) -> MembersNamed | None:
         """Record a ``Raft-Member`` header, if it is valid and the member's address belongs to this host.
 
         The address is checked because a request can reach the wrong sidecar. For example, a new pod can get
@@ -101,7 +101,7 @@ class Introductions:
         flags = fields.get("down") == "1", fields.get("muted") == "1"
         self._last, self._at = PresumedMember(peer, name, *flags), now
         servers = _servers_in(fields.get("servers", "")) if is_proved else ()
-        return Introduction(peer, servers) if servers else None
+        return MembersNamed(peer, servers) if servers else None
 
     def current(self, now: float) -> PresumedMember:
         """Return the member that the other sidecars expect on this host.

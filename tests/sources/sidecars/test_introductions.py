@@ -4,7 +4,7 @@ from urllib.parse import urlencode
 
 import pytest
 
-from raft_exporter.cluster.evidence import Configuration, Introduction, Server, StatusLost
+from raft_exporter.cluster.evidence import Configuration, MembersNamed, Server, StatusLost
 from raft_exporter.health.inputs.introduction import PresumedMember
 from raft_exporter.runtime.secret import Secret
 from raft_exporter.sources.sidecars.introductions import Introductions, header_for
@@ -74,7 +74,7 @@ def header_during_an_outage():
 
 def test_without_a_leader_a_header_with_a_proof_names_the_members():
     header = header_during_an_outage()
-    assert on_vault_2().take(header, 0, is_proved=True) == Introduction(POD.id, (N1, N2, POD))
+    assert on_vault_2().take(header, 0, is_proved=True) == MembersNamed(POD.id, (N1, N2, POD))
     assert on_vault_2().take(header, 0) is None
     assert Introductions(lambda _: False).take(header, 0, is_proved=True) is None
 

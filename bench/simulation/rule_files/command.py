@@ -17,11 +17,11 @@ import msgspec
 import yaml
 from msgspec import Struct
 
-from bench.rule_files.cases import RECORDINGS, Case, case_named, name_of
-from bench.rule_files.differences import Difference, Kind, differences
-from bench.rule_files.promtool import Pages, RuleFile
 from bench.shared.checkout import ROOT, output_of
 from bench.shared.summary import finish, table
+from bench.simulation.rule_files.cases import RECORDINGS, Case, case_named, name_of
+from bench.simulation.rule_files.differences import Difference, Kind, differences
+from bench.simulation.rule_files.promtool import Pages, RuleFile
 from lab.releases import LAST_RELEASE, commit_of
 from raft_exporter.runtime.errors import DemoError
 from raft_exporter.runtime.packaged_files import ALERT_FILE, rules_text

@@ -11,8 +11,8 @@ from typing import Any, Final
 
 import yaml
 
-from bench.rule_files.cases import STEP, Case
 from bench.shared.simulator.spans import Span, Spans
+from bench.simulation.rule_files.cases import STEP, Case
 from lab.programs import find
 from raft_exporter.config.durations import parse_duration
 from raft_exporter.health.checks.data_lost import DATA_LOST

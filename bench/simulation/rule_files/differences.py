@@ -5,8 +5,8 @@ from enum import StrEnum
 from itertools import pairwise
 from typing import Final, NamedTuple
 
-from bench.rule_files.promtool import Pages
 from bench.shared.simulator.spans import Span
+from bench.simulation.rule_files.promtool import Pages
 
 
 class Kind(StrEnum):

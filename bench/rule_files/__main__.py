@@ -1,5 +1,0 @@
-"""``python -m bench.rule_files``."""
-
-from bench.rule_files.command import main
-
-main()

@@ -1,0 +1,5 @@
+"""``python -m bench.simulation.rule_files``."""
+
+from bench.simulation.rule_files.command import main
+
+main()
