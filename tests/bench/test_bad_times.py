@@ -49,22 +49,23 @@ def test_a_person_hears_the_truth(case):
 
 @pytest.mark.slow
 def test_a_hung_leader_that_no_server_names_pages_although_the_probes_begin_to_fail():
-    """The probes time out only after 55 s, so the views date the failed writes that much too late."""
+    """The probes time out only after 55 s, so the views date the failed writes and the page too late."""
     faults = [THREE, PROBE, RESTART_TIME, SECURED, WRITES, REVOKED, HUNG_LEADER]
-    assert [each.invariant for each in check(*run(1, faults, end_of(faults)))] == [Invariant.WRONG_START]
+    violations = check(*run(1, faults, end_of(faults)))
+    assert [each.invariant for each in violations] == [Invariant.WRONG_START] * 2
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize(
     ("numbers", "known"),
-    [((1, 2, 6, 8), []), (range(1, 12), [Invariant.TOO_HOPEFUL])],
+    [((1, 2, 6, 8), []), (range(1, 12), [Invariant.WRONG_START])],
     ids=["three faults", "all faults"],
 )
 def test_the_page_outlasts_the_only_witness_of_the_outage(numbers, known):
     """One follower is cut off, the other one hangs, and then the leader's sidecar dies.
 
     With all faults, a non-voter still reaches the first follower, which so does not count as lost. No client
-    writes, and the first page says only that one more failure stops writes, and that their state is unknown.
+    writes, so the sidecars prove the outage only later, and date it two minutes too late.
     """
     faults = scenario(126108)
     world, history = run(126108, [faults[number - 1] for number in numbers], end_of(faults))

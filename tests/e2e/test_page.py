@@ -353,7 +353,7 @@ def test_a_restart_of_the_sidecar_keeps_the_strips_and_the_start_of_a_problem(
         assert seconds_in(strip.get_attribute("aria-label")) >= online
 
 
-def test_a_forced_state_is_logged_as_muted_and_not_counted_as_online(cluster, victim, sidecar, page):
+def test_a_forced_state_is_shown_as_muted_and_not_counted_as_online(cluster, victim, sidecar, page):
     with killed(cluster, victim):
         expect(page.locator("#checks .label").first).to_have_text("Critical", timeout=60_000)
         last = events(sidecar)[-1].id
@@ -362,7 +362,7 @@ def test_a_forced_state_is_logged_as_muted_and_not_counted_as_online(cluster, vi
         for label, text in (("Reason", "test"), ("Your name", "ann"), ("Token", TOKEN)):
             page.get_by_label(label).fill(text)
         page.get_by_role("button", name="Set").click()
-        expect(page.locator("#events")).to_contain_text("muted after")
+        expect(page.locator("#checks .label").first).to_have_text("Muted")
         assert [each.text for each in events(sidecar) if each.id > last and "solved" in each.text] == []
         expect(page.locator("#checks")).not_to_contain_text("Resolved")
         expect(page.locator("#voters")).to_have_text(
