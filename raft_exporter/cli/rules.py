@@ -139,7 +139,8 @@ def _given_options(context: click.Context) -> Iterator[str]:
         flag = option.opts[0]
         match context.params[option.name]:
             case bool(is_set):
-                yield from [flag] * is_set
+                if is_set:
+                    yield flag
             case dict(labels):
                 yield from (word for name, value in labels.items() for word in (flag, f"{name}={value}"))
             case tuple(values):

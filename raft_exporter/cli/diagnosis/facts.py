@@ -58,7 +58,8 @@ class _QuotedLine:
         """Render with the width of the console. In a pipe, the text stays one whole line."""
         quote = self._quote
         when = f"{short_time(quote.first):14}  " if quote.first else ""
-        head = f"{when}logged{f' {quote.times} times' * (quote.times > 1)}: "
+        count = f" {quote.times} times" if quote.times > 1 else ""
+        head = f"{when}logged{count}: "
         text = plain(quote.text, options.encoding)
         rows, width = [head + text], max(options.max_width - 4, _NARROWEST)
         if not options.no_wrap:

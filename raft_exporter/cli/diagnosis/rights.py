@@ -16,10 +16,9 @@ _REFUSALS: Final = {HTTPStatus.UNAUTHORIZED, HTTPStatus.FORBIDDEN}
 
 def is_locked_out(url: str | None) -> bool:
     """Return whether this user may not open the socket at ``url``, or without one, that of a sidecar here."""
-    if url is None:
-        paths = [unix_socket.SOCKET, *(str(each.socket) for each in units())]
-    else:
-        paths = [url.removeprefix("unix:")] * url.startswith("unix:")
+    if url is not None:
+        return url.startswith("unix:") and _is_forbidden(url.removeprefix("unix:"))
+    paths = [unix_socket.SOCKET, *(str(each.socket) for each in units())]
     return any(map(_is_forbidden, dict.fromkeys(paths)))
 
 
