@@ -55,7 +55,10 @@ class _Progress(NamedTuple):
     mark: int | None = None
     changes: tuple[float, ...] = ()
     watched_until: float | None = None
-    """The present time, while a member is not online. During a lasting fault, all else can stand still."""
+    """The present time, if a member is not online.
+
+    During a lasting fault, the other fields may not change. This one then causes the regular update.
+    """
 
     @classmethod
     def of(cls, stored: Stored) -> Self:

@@ -73,7 +73,7 @@ def _facts(problem: Problem) -> set[tuple[str, str]]:
 
 
 def _urgency(problem: Problem, *, is_blocked: bool) -> tuple[bool, ...]:
-    """While writes are blocked, the problem that says so comes first, even if it is still being confirmed."""
+    """While writes are blocked, the outage comes first, even if it is still being confirmed."""
     is_beside_outage = is_blocked and not problem.check.affects_writes
     is_pending = problem.phase is Phase.PENDING
     return problem.muted, is_beside_outage, is_pending, not problem.pages, problem.part_of is not None

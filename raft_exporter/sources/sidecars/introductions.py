@@ -36,7 +36,7 @@ are ignored.
 """
 _MAX_TEXT: Final = 256
 _MAX_HEADER: Final = 8000
-"""The most characters that the HTTP server accepts in a header. About 30 voters fit."""
+"""The most characters in a header, just below the HTTP server's limit. About 30 voters fit."""
 
 
 def header_for(state: ClusterState, peer: str, now: float) -> str:
@@ -60,7 +60,7 @@ def header_for(state: ClusterState, peer: str, now: float) -> str:
 
 
 def _has_working_leader(state: ClusterState, now: float) -> bool:
-    """Return whether an unsealed server could name its id and the members itself, which is more reliable."""
+    """Return whether the leader is online. An unsealed server can then name its id and the members itself."""
     leader = state.members.get(leadership(state, now).id or "")
     return leader is not None and leader.detected.state is State.ONLINE
 
@@ -90,7 +90,7 @@ class Introductions:
         The address is checked because a request can reach the wrong sidecar. For example, a new pod can get
         the IP address that n2's pod had, and then receives the headers that are meant for n2.
 
-        Return the members in such a header, if it has any and ``is_proved`` by an HMAC.
+        Return the members that the header lists. The result is None if it lists none, or has no valid HMAC.
         """
         fields = dict(parse_qsl(header))
         peer, name, address = texts = [fields.get(key, "") for key in ("id", "name", "address")]
